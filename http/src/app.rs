@@ -1,7 +1,6 @@
 //! State of the HTTP layer: settings, routes, rate limits and the services that the program
 //! provides.
 
-use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -25,19 +24,19 @@ use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::base_path::BasePath;
-use crate::browser::host_redirect::RecentRedirects;
-use crate::capability::{AccountPage, Capability, ExportField, ExportedList, SetupLinkSource};
+use crate::capability::{AccountPage, Capability, ExportField, ExportedList, SetupLinkSource, Tag};
 use crate::checks::Checks;
 use crate::configuration::SectionType;
 use crate::endpoint::protocol::Protocols;
 use crate::endpoint::router::{InvalidRoutes, Parameters, Router};
 use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
-use crate::forwarding::ForwardedRequestHandler;
 use crate::limits::Limits;
-use crate::openapi::{Published, Tag};
+use crate::limits::redirects::RecentRedirects;
+use crate::request::client_address::ProxyWarnings;
+pub use crate::request::request_head::Listener;
 use crate::request::request_id::RequestIds;
-use crate::response::document::Document;
+use crate::response::document::{Document, Published};
 use crate::settings::Settings;
 
 /// `Retry-After` while the node starts.
@@ -51,29 +50,6 @@ pub struct Services {
     pub unready: Box<dyn Fn() -> Vec<String> + Send + Sync>,
     /// Returns the metrics in Prometheus text format.
     pub metrics: Box<dyn Fn() -> String + Send + Sync>,
-}
-
-/// Listener that received a request.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Listener {
-    /// The listener for clients.
-    Public,
-    /// The separate listener for operators, if one is configured.
-    Admin,
-    /// Calls within the process, by an application that embeds the node. No socket leads to it.
-    Internal,
-    /// Calls of a starting node that applies its configuration document. They act as the operator, without a token.
-    /// No socket leads to it.
-    Bootstrap,
-    /// Calls of the API by an application that embeds the node. They act as the operator without a token, or as the
-    /// user of a [named session](crate::caller::SESSION). No socket leads to it.
-    Embedded,
-    /// The loopback listener for commands on this machine. It has no TLS, and also accepts `Settings::local_token`.
-    Local,
-    /// The listener for HTTP-01 and redirects. Its requests do not enter the pipeline.
-    Redirect,
-    /// The listener for a scraper. It has no TLS, and serves only metrics and health checks.
-    Metrics,
 }
 
 /// A certificate that ends within this time causes a warning.
@@ -110,6 +86,7 @@ pub struct App {
     pub(crate) exports: Vec<(ExportField, ExportedList)>,
     pub(crate) checks: Checks,
     pub(crate) redirects: RecentRedirects,
+    pub(crate) proxy_warnings: ProxyWarnings,
     request_ids: RequestIds,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
@@ -129,9 +106,6 @@ pub struct App {
     internal: Router,
     stopping: AtomicBool,
     streams_end: CancellationToken,
-    has_reported_proxy: AtomicBool,
-    /// True once the log has reported a proxy without `X-Forwarded-For`.
-    has_reported_missing_header: AtomicBool,
 }
 
 impl App {
@@ -192,29 +166,20 @@ impl App {
             internal: Router::new(internal)?,
             streams_end: CancellationToken::new(),
             stopping: AtomicBool::new(false),
-            has_reported_proxy: AtomicBool::new(false),
-            has_reported_missing_header: AtomicBool::new(false),
+            proxy_warnings: ProxyWarnings::default(),
             settings,
             services,
         }))
     }
 
-    /// Starts to pass requests to the actors. Before this call, only endpoints of the service (such
-    /// as health checks) respond; other requests wait.
-    pub fn open(self: &Arc<Self>, runtime: Runtime) {
-        if self.runtime.get().is_none() {
-            self.open_to_nodes(runtime);
-        }
-        self.opened.set(()).ok();
+    /// Sets the runtime of the actors.
+    pub(crate) fn set_runtime(&self, runtime: Runtime) {
+        self.runtime.set(runtime).ok();
     }
 
-    /// Starts to serve forwarded requests and [`Listener::Bootstrap`], while clients still wait.
-    pub fn open_to_nodes(self: &Arc<Self>, runtime: Runtime) {
-        let gateway = runtime.gateway().cloned();
-        self.runtime.set(runtime).ok();
-        if let Some(gateway) = gateway {
-            gateway.serve(Arc::new(ForwardedRequestHandler::of(self)));
-        }
+    /// Ends the waiting of clients.
+    pub(crate) fn admit_clients(&self) {
+        self.opened.set(()).ok();
     }
 
     /// Waits until the node has started, if the request needs more than the service's own
@@ -334,19 +299,6 @@ impl App {
         }
     }
 
-    /// True if a listener answers 404 for a path, although it may have a route.
-    ///
-    /// Decision: the IP address of the peer does not count. Behind a local proxy, every request comes from loopback.
-    pub(crate) fn is_hidden(&self, listener: Listener, path: &str) -> bool {
-        match listener {
-            Listener::Public => {
-                self.settings.hides_metrics && matches!(path, "/metrics" | "/health/cluster")
-            }
-            Listener::Metrics => path != "/metrics" && !path.starts_with("/health/"),
-            _ => false,
-        }
-    }
-
     /// Returns the `Allow` header of a path on a listener; `None` if the path does not exist there.
     pub fn allow(&self, listener: Listener, path: &str) -> Option<HeaderValue> {
         match (self.router(listener).path(path), listener) {
@@ -402,27 +354,6 @@ impl App {
     /// Returns the end of the validity of the loaded `http.tls_certificate`, if there is one.
     pub fn certificate_expiry(&self) -> Option<Timestamp> {
         self.file_certificate.read().as_deref().and_then(x509::validity).map(|(_, end)| end)
-    }
-
-    /// Logs once that the header of a proxy has no effect.
-    pub(crate) fn report_untrusted_proxy(&self, peer: IpAddr) {
-        if !self.has_reported_proxy.swap(true, Ordering::Relaxed) {
-            tracing::warn!(
-                %peer,
-                "X-Forwarded-For is ignored, because http.trusted_proxies does not contain its \
-                 sender: all clients behind this proxy share one rate limit"
-            );
-        }
-    }
-
-    /// Logs once that a proxy does not name its clients.
-    pub(crate) fn report_missing_header(&self, peer: IpAddr) {
-        if !self.has_reported_missing_header.swap(true, Ordering::Relaxed) {
-            tracing::warn!(
-                %peer,
-                "a proxy in http.trusted_proxies sends no X-Forwarded-For: all clients behind it share one rate limit"
-            );
-        }
     }
 
     /// Announces that the node is about to stop. It is not ready from then on, but continues to serve.

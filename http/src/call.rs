@@ -26,8 +26,13 @@ use crate::app::{App, Listener};
 use crate::caller::{self, Caller, Credential};
 use crate::endpoint::router::Parameters;
 use crate::error::{Code, Error};
+use crate::limits::RateLimitSubject;
+use crate::limits::callbacks::CallbackPermit;
 use crate::limits::key::Network;
+use crate::request::input::RawRequest;
 use crate::request::lines::Chunks;
+use crate::response::document::Document;
+use crate::response::output::Response;
 
 /// The header with a proof of work.
 const PROOF: HeaderName = HeaderName::from_static("x-janua-proof");
@@ -46,7 +51,7 @@ pub struct Call {
     pub is_head: bool,
     /// The request's headers.
     pub headers: Arc<HeaderMap>,
-    /// See `RequestContext::host`.
+    /// The tenant's host at which the client has sent the request; `None` after forwarding too.
     pub(crate) host: Option<Arc<TenantHost>>,
     /// The path parameters.
     pub parameters: Parameters,
@@ -75,6 +80,16 @@ pub struct Call {
 }
 
 impl Call {
+    /// Returns the parts from which the input of the handler is decoded.
+    pub fn raw(&self) -> RawRequest<'_> {
+        RawRequest {
+            query: &self.query,
+            headers: &self.headers,
+            settings: &self.app.settings,
+            chunks: &self.chunks,
+        }
+    }
+
     /// Parses a path parameter. A malformed value results in 404.
     pub fn parameter<T: FromStr>(&self, name: &str) -> Result<T, Error> {
         let text = self.parameters.get(name).ok_or_else(Error::not_found)?;
@@ -164,6 +179,27 @@ impl Call {
             Some(tenant) => tenant.urls().base.clone(),
             None => self.app.base_url_at(self.host.as_ref()).into(),
         }
+    }
+
+    /// Responds with a document that contains the cluster's URL. At a tenant's host, it has the tenant's instead.
+    pub fn respond_at_host(&self, document: &Document) -> Response {
+        match &self.host {
+            Some(host) => {
+                document.respond_with_url(&self.headers, self.app.base_url_at(None), &host.url)
+            }
+            None => document.respond(&self.headers),
+        }
+    }
+
+    /// Waits until the callback for a provider may run. The error is 429 if its network has failed too often.
+    pub async fn admit_callback(
+        &self,
+        tenant: &TenantRef,
+        provider: &str,
+    ) -> Result<CallbackPermit<'_>, Error> {
+        let anonymous = RateLimitSubject::anonymous(tenant.number().0, Network::of(self.client));
+        let subject = RateLimitSubject { is_foreign: self.is_foreign, ..anonymous };
+        CallbackPermit::acquire(&self.app.limits, subject, provider).await
     }
 
     /// Rejects a request that has exceeded `Limit::Revocation`, for work that is no revocation.

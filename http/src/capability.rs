@@ -14,7 +14,6 @@ use crate::call::Call;
 use crate::configuration::{Section, SectionType};
 use crate::endpoint::Endpoint;
 use crate::error::Error;
-use crate::openapi::Tag;
 
 /// The endpoints of a capability. Routes, protocols, rate limits and the API documents derive from
 /// the capabilities that the program lists.
@@ -33,6 +32,17 @@ pub struct Capability {
     pub setup_links: Option<SetupLinkSource>,
     /// Its sections of the configuration document.
     pub sections: Vec<SectionType>,
+}
+
+/// Group of endpoints in the API documents. A capability declares it beside its endpoints.
+#[derive(Clone, Copy)]
+pub struct Tag {
+    /// Name of the tag in OpenAPI and of the directory in Postman.
+    pub name: &'static str,
+    /// One line about the endpoints of the group.
+    pub description: &'static str,
+    /// First segments of the paths that have this tag. A tag without segments covers all other paths.
+    pub segments: &'static [&'static str],
 }
 
 /// A list in the export of an account that extensions fill.

@@ -5,8 +5,7 @@
 //! This crate contains no endpoints. Other crates declare them as a [`capability::Capability`], and
 //! the program passes all capabilities to the [`app::App`].
 //!
-//! `server → pipeline::answer → router::find → caller::resolve → limits::take → access::check →
-//! body::read → handler`
+//! [`pipeline`] names the steps of a request. The modules form layers, which the README of this crate draws.
 
 pub mod app;
 pub mod base_path;
@@ -19,6 +18,7 @@ pub mod configuration;
 pub mod endpoint;
 pub mod error;
 mod forwarding;
+mod hosts;
 pub mod limits;
 pub mod openapi;
 pub mod pipeline;
@@ -26,6 +26,7 @@ pub mod request;
 pub mod response;
 pub mod server;
 pub mod settings;
+pub mod steps;
 pub mod streams;
 mod telemetry;
 pub mod types;

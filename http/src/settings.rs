@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use janua_base::ids::TenantId;
+use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
 use url::Url;
-
-use crate::limits::rate::Rate;
 
 /// Settings of the HTTP layer.
 #[derive(Debug, Clone)]

@@ -271,7 +271,7 @@ impl Node {
     pub async fn admit_requests(&self) -> Result<(), Error> {
         if let Some(file) = self.document.clone() {
             if let Some(app) = self.app.upgrade() {
-                app.open_to_nodes(self.runtime.clone());
+                janua_http::server::open_to_nodes(&app, self.runtime.clone());
             }
             let applied = file.apply(self.app.clone(), self.mount.clone(), self.stop.clone()).await;
             if applied.is_err() {
@@ -280,7 +280,7 @@ impl Node {
             }
         }
         if let Some(app) = self.app.upgrade() {
-            app.open(self.runtime.clone());
+            janua_http::server::open(&app, self.runtime.clone());
         }
         Ok(())
     }

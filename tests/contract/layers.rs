@@ -1,5 +1,5 @@
-//! The layers of `storage/state`: each uses only itself and those below it. In `identity`, the records are below
-//! the commands.
+//! The layers of `storage/state` and of `http`: each uses only itself and those below it. In `identity`, the records are
+//! below the commands.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -98,4 +98,83 @@ fn no_file_of_identity_declares_both_a_record_and_a_command() {
         let has_both = has(" Record for ") && has(" Command for ");
         assert!(!has_both, "move the records of {} to records.rs", file.display());
     }
+}
+
+/// The modules of `http/src` by layer, from the lowest to the highest. `http/README.md` draws them.
+const HTTP_LAYERS: [&[&str]; 4] = [
+    &[
+        "base_path",
+        "browser",
+        "checks",
+        "error",
+        "limits",
+        "request",
+        "response",
+        "settings",
+        "telemetry",
+    ],
+    &[
+        "app",
+        "call",
+        "caller",
+        "capability",
+        "configuration",
+        "endpoint",
+        "openapi",
+        "streams",
+        "types",
+    ],
+    &["hosts", "steps"],
+    &["forwarding", "pipeline", "server"],
+];
+
+/// The cycles of imports within those layers. `http/README.md` explains them.
+const HTTP_CYCLES: [&[&str]; 3] = [
+    &["app", "call", "caller", "capability", "configuration", "endpoint"],
+    &["error", "request", "response"],
+    &["forwarding", "pipeline"],
+];
+
+/// Returns the modules of `http/src`, each with those that it imports.
+fn http_imports() -> BTreeMap<String, BTreeSet<String>> {
+    let root = workspace().join("http/src");
+    let mut imports = BTreeMap::<_, BTreeSet<_>>::new();
+    for file in sources(&root).iter().filter(|file| !file.ends_with("lib.rs")) {
+        let name = file.strip_prefix(&root).expect("a file of the crate").with_extension("");
+        let module = name.iter().next().and_then(|first| first.to_str()).expect("a name");
+        let text = fs::read_to_string(file).expect("a text");
+        let used = paths(&text).filter_map(|path| path.split([':', ' ']).next());
+        imports.entry(module.to_owned()).or_default().extend(used.map(str::to_owned));
+    }
+    imports
+}
+
+#[test]
+fn a_module_of_http_imports_nothing_from_a_higher_layer() {
+    let layer_of = |module: &str| {
+        let layer = HTTP_LAYERS.iter().position(|layer| layer.contains(&module));
+        layer.unwrap_or_else(|| panic!("{module} is in no layer"))
+    };
+    for (module, used) in http_imports() {
+        let above = Vec::from_iter(used.iter().filter(|it| layer_of(it) > layer_of(&module)));
+        assert!(above.is_empty(), "{module} uses {above:?}");
+    }
+}
+
+#[test]
+fn the_modules_of_http_form_only_the_named_cycles() {
+    // Each round adds the modules that are reached through one more import.
+    let mut reached = http_imports();
+    for _ in 0..reached.len() {
+        let before = reached.clone();
+        for (module, used) in &mut reached {
+            used.extend(before[module].iter().flat_map(|other| before[other].clone()));
+        }
+    }
+    let cycle_of = |module: &String| {
+        let others = reached[module].iter().filter(|other| reached[*other].contains(module));
+        Vec::from_iter(others.map(String::as_str))
+    };
+    let cycles = BTreeSet::from_iter(reached.keys().map(cycle_of).filter(|cycle| cycle.len() > 1));
+    assert_eq!(Vec::from_iter(cycles), HTTP_CYCLES);
 }

@@ -11,13 +11,13 @@ const READERS: [&str; 10] = [
     "actors/src/settings/webauthn.rs",
     "actors/src/tenant/urls.rs",
     "http/src/app.rs",
-    "http/src/browser/loopback.rs",
+    "http/src/hosts/loopback.rs",
+    "http/src/hosts/mod.rs",
     "http/src/openapi/mod.rs",
-    "http/src/pipeline/head_checks.rs",
-    "http/src/pipeline/tenant_host.rs",
     "http/src/server/handshake.rs",
     "http/src/server/redirect.rs",
     "http/src/settings.rs",
+    "http/src/steps/head_checks.rs",
 ];
 
 #[test]

@@ -103,7 +103,7 @@ impl Member {
     async fn open(&self, nodes: &watch::Sender<Option<Arc<Vec<Node>>>>) {
         let links = MemberLinks::of(&self.shards, nodes.subscribe()).unwrap();
         self.runtime.connect(links).await.unwrap();
-        self.app.open(self.runtime.clone());
+        janua_http::server::open(&self.app, self.runtime.clone());
     }
 }
 

@@ -120,7 +120,7 @@ impl ForwardingNode {
         let mut settings = Settings { node_name: name.into(), ..Settings::default() };
         change(&mut settings);
         let app = App::new(settings, services(), janua::endpoints()).unwrap();
-        app.open(runtime);
+        janua_http::server::open(&app, runtime);
         Self { app, _directory: directory }
     }
 

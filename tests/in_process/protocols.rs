@@ -10,14 +10,13 @@ use janua_http::app::App;
 use janua_http::call::Call;
 use janua_http::caller::{Caller, Client, ClientRequest};
 use janua_http::capability::Capability;
-use janua_http::endpoint::protocol::Protocol;
+use janua_http::endpoint::protocol::{ClientScheme, Protocol};
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error};
 use janua_http::limits::Bucket;
 use janua_http::limits::key::{Key, Network};
 use janua_http::limits::rate::Rate;
-use janua_http::openapi::ClientScheme;
-use janua_http::request::input::{FORM, Input, Schemas};
+use janua_http::request::input::{FORM, Input, RawRequest, Schemas};
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::{self, Raw, Response};
 use janua_state::frame::authorization::Principal;
@@ -103,7 +102,7 @@ impl Input for FormText {
     const TAKES_BODY: bool = true;
     const MEDIA_TYPES: &'static [&'static str] = &[FORM];
 
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         Ok(Self(String::from_utf8_lossy(body).into()))
     }
 

@@ -89,7 +89,7 @@ impl TestServer {
         change(&mut settings);
         let services = janua_http::app::Services { clock, ..services() };
         let app = App::new(settings, services, capabilities).unwrap();
-        app.open(runtime);
+        janua_http::server::open(&app, runtime);
         Self {
             app,
             shards,

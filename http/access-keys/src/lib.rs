@@ -5,8 +5,7 @@ mod pages;
 mod types;
 mod verification;
 
-use janua_http::capability::{Capability, ExportField};
-use janua_http::openapi::Tag;
+use janua_http::capability::{Capability, ExportField, Tag};
 
 pub use self::verification::BUCKET;
 

@@ -10,10 +10,10 @@ use http::{HeaderValue, StatusCode};
 use janua_base::task;
 use janua_http::app::Listener;
 use janua_http::call::Call;
-use janua_http::capability::Capability;
+use janua_http::capability::{Capability, Tag};
 use janua_http::endpoint::{Access, Limit, get};
 use janua_http::error::{Code, Error};
-use janua_http::openapi::{self, Tag};
+use janua_http::openapi;
 use janua_http::request::input::{Empty, Schemas, plain_text, reference};
 use janua_http::response::body::Body;
 use janua_http::response::document::Document;
@@ -132,15 +132,15 @@ async fn metrics(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn openapi_json(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(openapi::published(&call.app).await?.json.respond_at_host(&call)))
+    Ok(Raw(call.respond_at_host(&openapi::published(&call.app).await?.json)))
 }
 
 async fn openapi_yaml(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(openapi::published(&call.app).await?.yaml.respond_at_host(&call)))
+    Ok(Raw(call.respond_at_host(&openapi::published(&call.app).await?.yaml)))
 }
 
 async fn postman(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(openapi::published(&call.app).await?.postman.respond_at_host(&call)))
+    Ok(Raw(call.respond_at_host(&openapi::published(&call.app).await?.postman)))
 }
 
 async fn docs(call: Call, _: Empty) -> Result<Raw, Error> {

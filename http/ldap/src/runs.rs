@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
-use janua_http::request::input::{Input, OptionalJson, Schemas};
+use janua_http::request::input::{Input, OptionalJson, RawRequest, Schemas};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, Started};
 use janua_http::types::pagination::{ListId, PageInfo, PageQuery};
@@ -70,8 +70,8 @@ struct SyncInput(SyncQuery, SyncLdapRequest);
 impl Input for SyncInput {
     const TAKES_BODY: bool = true;
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        Ok(Self(Query::decode(call, body)?.0, OptionalJson::decode(call, body)?.0))
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
+        Ok(Self(Query::decode(request, body)?.0, OptionalJson::decode(request, body)?.0))
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {

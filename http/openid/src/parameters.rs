@@ -1,8 +1,7 @@
 //! Parameters of the protocol, in a form or a query (RFC 6749 §3.1).
 
-use janua_http::call::Call;
 use janua_http::error::Error;
-use janua_http::request::input::{FORM, Input};
+use janua_http::request::input::{FORM, Input, RawRequest};
 use janua_openid_actors::{ErrorCode, OAuthError};
 use janua_openid_state::same_identifier;
 
@@ -99,7 +98,7 @@ impl Input for Parameters {
     const TAKES_BODY: bool = true;
     const MEDIA_TYPES: &'static [&'static str] = &[FORM];
 
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         Self::parse(body).map_err(oauth_error)
     }
 }

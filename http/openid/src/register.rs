@@ -4,7 +4,7 @@ use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
-use janua_http::request::input::Input;
+use janua_http::request::input::{Input, RawRequest};
 use janua_http::response::output::Raw;
 use janua_openid_actors::{ClientMetadata, OAuthError};
 use serde_json::json;
@@ -26,7 +26,7 @@ struct Metadata(Result<ClientMetadata, OAuthError>);
 impl Input for Metadata {
     const TAKES_BODY: bool = true;
 
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         Ok(Self(ClientMetadata::parse(body)))
     }
 }

@@ -5,7 +5,7 @@ use janua_http::checks::ForUser;
 use janua_http::endpoint::{Access, Endpoint, get, post};
 use janua_http::error::Error;
 use janua_http::request::body::has_media_type;
-use janua_http::request::input::{Empty, FORM, Input, JSON};
+use janua_http::request::input::{Empty, FORM, Input, JSON, RawRequest};
 use janua_http::response::output::Raw;
 use janua_openid_actors::{ErrorCode, OAuthError};
 use serde_json::Value;
@@ -35,9 +35,9 @@ impl Input for OptionalForm {
     const TAKES_BODY: bool = true;
     const MEDIA_TYPES: &'static [&'static str] = &[FORM, JSON];
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        let form = if has_media_type(&call.headers, &[FORM]) { body } else { &[] };
-        Parameters::decode(call, form).map(Self)
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
+        let form = if has_media_type(request.headers, &[FORM]) { body } else { &[] };
+        Parameters::decode(request, form).map(Self)
     }
 }
 

@@ -212,7 +212,7 @@ fn read<T>(call: &Call, credential: &str) -> Result<T, Error>
 where
     T: DeserializeOwned + Validate<Context = ()> + ToSchema + Send + 'static,
 {
-    Json::<T>::decode(call, credential.as_bytes()).map(|Json(value)| value)
+    Json::<T>::decode(&call.raw(), credential.as_bytes()).map(|Json(value)| value)
 }
 
 /// Shows a general error for a failed passkey. In most cases, the user can only retry or choose

@@ -8,13 +8,14 @@ use janua_actors::settings::Settings;
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use janua_http::app::App;
+use janua_http::caller;
 use janua_http::endpoint::Endpoint;
-use janua_http::endpoint::protocol::{Protocol, Rest};
+use janua_http::endpoint::protocol::{Protocol, Rest, error_envelope};
 use janua_http::error::{Code, Error};
+use janua_http::request::client_address::ForwardedFor;
 use janua_http::request::input::{Schemas, plain_text};
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::Response;
-use janua_http::{caller, openapi};
 use janua_identity::upstream::HOSTED_PAGE;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
@@ -43,7 +44,7 @@ impl Protocol for PageProtocol {
     }
 
     /// Converts the parameter `tenant` into a header, because a browser navigation cannot set headers.
-    fn prepare(&self, _app: &App, endpoint: &Endpoint, head: &mut Parts) {
+    fn prepare(&self, endpoint: &Endpoint, head: &mut Parts, _: ForwardedFor) {
         let query = head.uri.query().unwrap_or_default();
         let tenant = hosted_flow::parameter(query, "tenant").or_else(|| {
             // A redirect from a provider has all parameters of the flow in `state`.
@@ -100,7 +101,7 @@ impl Protocol for PageProtocol {
         schemas: &mut Schemas,
     ) -> ResponseBuilder {
         let page = ContentBuilder::new().schema(Some(plain_text(schemas))).build();
-        openapi::error_envelope(endpoint, codes, schemas).content("text/html", page)
+        error_envelope(endpoint, codes, schemas).content("text/html", page)
     }
 }
 

@@ -170,9 +170,10 @@ pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> 
         None => page.redirect_to_site(&t.departing_title, &t.departing_lead, site, site.clone()),
     };
     let Raw(mut response) = left?;
-    response
-        .headers_mut()
-        .append(SET_COOKIE, flow_cookie::set(call, &started.flow, &started.browser, FLOW_SECONDS)?);
+    response.headers_mut().append(
+        SET_COOKIE,
+        flow_cookie::set(&call.app.settings, &started.flow, &started.browser, FLOW_SECONDS)?,
+    );
     Ok(Raw(response))
 }
 

@@ -62,6 +62,11 @@ pub fn has_no_credentials(headers: &HeaderMap) -> bool {
     shown(headers).is_ok_and(|(bearer, api_key)| bearer.or(api_key).is_none())
 }
 
+/// True if `X-API-Key` has the form of a secret key.
+pub fn has_secret_key(headers: &HeaderMap) -> bool {
+    headers.get(API_KEY).is_some_and(|key| key.as_bytes().starts_with(b"jsk_"))
+}
+
 /// Returns the bearer token and the API key.
 fn shown(headers: &HeaderMap) -> Result<(Option<&str>, Option<&str>), Error> {
     let bearer = single(headers, &AUTHORIZATION)?.and_then(bearer);

@@ -33,7 +33,7 @@ use janua_state::frame::permission::Permission;
 
 use self::claims::API_KEY;
 pub use self::claims::Claims;
-pub(crate) use self::claims::{APPLICATION_KEY, TENANT_ID, single};
+pub(crate) use self::claims::{APPLICATION_KEY, TENANT_ID, has_secret_key, single};
 pub use self::client::{Client, ClientRequest};
 pub use self::console::ConsoleCookie;
 pub use self::embedded::SESSION;
@@ -41,8 +41,7 @@ pub(crate) use self::embedded::is_exempt_from_limit;
 pub(crate) use self::operator::has_local_token;
 use crate::app::{App, Listener};
 use crate::endpoint::{Access, Endpoint};
-use crate::error::{Code, Detail, Error};
-use crate::forwarding::RetryReason;
+use crate::error::{Code, Detail, Error, RetryReason};
 use crate::limits::RateLimitSubject;
 use crate::limits::key::{Key, Network};
 use crate::limits::visitors::CountedFor;

@@ -30,11 +30,12 @@ use utoipa::openapi::schema::Object;
 use utoipa::openapi::{RefOr, Schema};
 
 pub use self::methods::{delete, get, patch, post, put};
-pub use self::policy::{Access, Limit};
+pub use self::policy::Access;
 use crate::call::Call;
 use crate::endpoint::protocol::{Protocol, Rest};
 use crate::endpoint::single_sign_on::FindSelector;
 use crate::error::{Code, Error};
+pub use crate::limits::Limit;
 use crate::limits::visitors::CountedFor;
 use crate::request::input::{Empty, Input, Schemas};
 use crate::response::output::{Output, Response};
@@ -154,7 +155,7 @@ impl Endpoint {
         R: Future<Output = Result<O, Error>> + Send + 'static,
     {
         let answer = move |call: Call, body: &[u8]| {
-            let input = I::decode(&call, body)?;
+            let input = I::decode(&call.raw(), body)?;
             Ok(respond(Box::pin(handler(call, input))))
         };
         let mut endpoint =
@@ -300,6 +301,12 @@ impl Endpoint {
     /// `checks/key.rs`. It may run twice, or not at all.
     pub fn token_check(mut self) -> Self {
         self.is_token_check = true;
+        self
+    }
+
+    /// Declares the party for which the requests count.
+    pub fn counted_for(mut self, counted_for: CountedFor) -> Self {
+        self.counted_for = counted_for;
         self
     }
 

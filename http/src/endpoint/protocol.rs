@@ -9,14 +9,17 @@ use http::request::Parts;
 use http::{HeaderMap, Method};
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
-use utoipa::openapi::ResponseBuilder;
+use utoipa::openapi::content::ContentBuilder;
+use utoipa::openapi::schema::OneOfBuilder;
+use utoipa::openapi::security::SecurityScheme;
+use utoipa::openapi::{Ref, RefOr, ResponseBuilder, Schema};
 
 use crate::app::App;
 use crate::caller::{Caller, ClientRequest};
 use crate::endpoint::Endpoint;
 use crate::error::{Code, Error};
-use crate::openapi::{self, ClientScheme};
-use crate::request::input::Schemas;
+use crate::request::client_address::ForwardedFor;
+use crate::request::input::{JSON, Schemas};
 use crate::request::request_head::RequestHead;
 use crate::response::output::Response;
 
@@ -66,7 +69,7 @@ pub trait Protocol: Sync {
         true
     }
 
-    /// True if people open the endpoints in a browser. They are then [redirected](crate::browser::loopback) to `localhost`.
+    /// True if people open the endpoints in a browser. They are then redirected to `localhost`.
     fn serves_pages(&self) -> bool {
         false
     }
@@ -76,18 +79,17 @@ pub trait Protocol: Sync {
         true
     }
 
-    /// True if proxies send the requests of another site's visitors, and pass the responses on. Then:
-    ///
-    /// - Every method reaches [`Self::prepare`] of the `GET`. A successful `OPTIONS` would admit the visitor.
-    /// - `X-Forwarded-For` remains only if its sender is trusted.
-    /// - Responses have no `Strict-Transport-Security`, which would bind that site and its subdomains.
-    fn serves_proxies(&self) -> bool {
+    /// True if a request with any method reaches [`Self::prepare`] of the `GET` endpoint, which can rewrite the method.
+    fn takes_every_method(&self) -> bool {
         false
     }
 
     /// Rewrites the head of a request, for example to convert a parameter into a header. It runs
     /// once, on the node that receives the request from the client.
-    fn prepare(&self, _app: &App, _endpoint: &Endpoint, _head: &mut Parts) {}
+    fn prepare(&self, _endpoint: &Endpoint, _head: &mut Parts, _: ForwardedFor) {}
+
+    /// Rewrites the headers of each response, just before the client receives them.
+    fn finish(&self, _headers: &mut HeaderMap) {}
 
     /// False if a [token check](Endpoint::token_check) acts on the value of a header that the key of its cache omits.
     fn allows_cached_response(&self, _headers: &HeaderMap) -> bool {
@@ -153,13 +155,42 @@ pub trait Protocol: Sync {
         codes: &[Code],
         schemas: &mut Schemas,
     ) -> ResponseBuilder {
-        openapi::error_envelope(endpoint, codes, schemas)
+        error_envelope(endpoint, codes, schemas)
     }
 
     /// Describes the credential of the protocol's clients in OpenAPI.
     fn client_scheme(&self) -> Option<ClientScheme> {
         None
     }
+}
+
+/// Credential of the clients of a protocol in the API documents.
+pub struct ClientScheme {
+    /// Name of the security scheme.
+    pub name: &'static str,
+    /// Noun phrase for the description of an operation: "the secret of a client".
+    pub credential: &'static str,
+    pub scheme: SecurityScheme,
+}
+
+/// Describes the JSON envelope for error codes that have the same status.
+pub fn error_envelope(
+    endpoint: &Endpoint,
+    codes: &[Code],
+    schemas: &mut Schemas,
+) -> ResponseBuilder {
+    let mut schema: RefOr<Schema> = Ref::from_schema_name("Error").into();
+    let status = codes.first().map(|code| code.status());
+    if let Some(own) = endpoint.contents.iter().find(|content| Some(content.status) == status) {
+        let either = OneOfBuilder::new().item((own.schema)(schemas)).item(schema);
+        schema = Schema::OneOf(either.build()).into();
+    }
+    let examples = codes.iter().map(|code| {
+        let example = Ref::new(format!("#/components/examples/{}", code.as_str()));
+        (code.as_str(), RefOr::Ref(example))
+    });
+    let content = ContentBuilder::new().schema(Some(schema)).examples_from_iter(examples);
+    ResponseBuilder::new().content(JSON, content.build())
 }
 
 /// The default protocol: API keys and access tokens in headers, and errors in the JSON envelope.

@@ -7,13 +7,10 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
 use janua_base::secret::{Purpose, Secret};
 
+use super::Endpoint;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::endpoint::Endpoint;
-use crate::endpoint::router::Parameters;
 use crate::error::Error;
-use crate::request::body::{RequestBody, Stream};
-use crate::request::request_head::RequestHead;
 
 /// A request that is not counted or validated yet.
 pub struct UncountedRequest<'a> {
@@ -47,7 +44,11 @@ impl Endpoint {
 }
 
 impl LoginSelector {
-    async fn leads_to_connection(self, app: &App, caller: &Caller) -> Result<bool, Error> {
+    pub(crate) async fn leads_to_connection(
+        self,
+        app: &App,
+        caller: &Caller,
+    ) -> Result<bool, Error> {
         Ok(match self {
             Self::Provider(name) => name.parse::<ConnectionId>().is_ok(),
             Self::Email { email, is_chosen } => {
@@ -57,28 +58,4 @@ impl LoginSelector {
             Self::Token(token, purpose) => app.runtime()?.is_of_connection(&token, purpose)?,
         })
     }
-}
-
-/// True if a request belongs to a login through a connection. A failed lookup counts as another login.
-pub(crate) async fn is_single_sign_on<B: Stream>(
-    app: &App,
-    endpoint: &Endpoint,
-    parameters: &Parameters,
-    request: &RequestHead,
-    body: &mut RequestBody<B>,
-    resolved: &Result<Caller, Error>,
-) -> bool {
-    let (Some(find), Ok(caller)) = (endpoint.find_selector, resolved) else { return false };
-    let body =
-        body.read_for(Some(endpoint), &request.headers, &app.settings).await.unwrap_or_default();
-    let selector = find(&UncountedRequest {
-        app,
-        provider: parameters.get("provider"),
-        query: request.uri.query().unwrap_or_default(),
-        headers: &request.headers,
-        body: &body,
-    });
-    let Some(selector) = selector else { return false };
-    // Boxed to keep the future of all other requests small.
-    Box::pin(selector.leads_to_connection(app, caller)).await.unwrap_or(false)
 }

@@ -7,9 +7,8 @@ use janua_base::error::StorageError;
 use janua_state::frame::command::Rejection;
 
 use super::catalogue::own_message;
-use super::{Code, Error};
-use crate::forwarding::RetryReason;
-use crate::limits::RateLimitStatus;
+use super::{Code, Error, RetryReason};
+use crate::response::response_headers::RateLimitStatus;
 
 /// `Retry-After` of most temporary failures.
 const ONE_SECOND: Duration = Duration::from_secs(1);

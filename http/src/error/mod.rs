@@ -14,7 +14,9 @@ use std::time::Duration;
 
 use http::HeaderValue;
 use http::header::{ALLOW, CONNECTION, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use janua_actors::error::NotLeader;
 pub use janua_actors::error::{Detail, Problem};
+use janua_base::ids::ShardId;
 use janua_state::frame::command::Rejection;
 use serde::Serialize;
 
@@ -24,15 +26,23 @@ pub use self::shared_codes::{
     IN_ORGANIZATION, LOGIN_MAIL, LOGIN_STEP, NEW_PASSWORD, REAUTHENTICATION, RESTRICTED_SESSION,
     SIGN_UP,
 };
-use crate::forwarding::RetryReason;
-use crate::limits::RateLimitStatus;
 use crate::response::output::Response;
+use crate::response::response_headers::RateLimitStatus;
 
 /// Maximum length of a message or of the name of a field, in bytes. Both may repeat text of the request.
 const MAX_TEXT_BYTES: usize = 512;
 
 /// Maximum number of details of an error.
 const MAX_DETAILS: usize = 50;
+
+/// Reason why an attempt has no response yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RetryReason {
+    /// Another node leads the required shard.
+    NotLeader(NotLeader),
+    /// A command was proposed to this shard, and its outcome is unknown.
+    OutcomeUnknown(ShardId),
+}
 
 /// An error response. It is boxed to keep `Result` small.
 #[derive(Debug)]

@@ -21,9 +21,10 @@ mod replica;
 mod worker;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::ops::Range;
 use std::time::Duration;
 
+use bytes::Bytes;
 use http::{Method, StatusCode};
 use janua_actors::error::NotLeader;
 use janua_actors::gateway::CallError;
@@ -33,18 +34,17 @@ use janua_base::payer::Party;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use crate::app::App;
-use crate::browser::cors;
 use crate::endpoint::Endpoint;
-use crate::error::Error;
+use crate::error::{Error, RetryReason};
 use crate::limits::key::Network;
-use crate::pipeline::{self, RequestContext};
+use crate::pipeline;
 use crate::request::body::{OutgoingBody, RequestBody, Stream};
-use crate::request::idempotency;
-use crate::request::request_head::RequestHead;
 use crate::response::output::Response;
+use crate::steps::body::peek;
+use crate::steps::finish::{self, Target};
+use crate::steps::{Answer, Incoming, Progress, cors, idempotency};
 use crate::streams::event_stream;
 
-pub(crate) use codec::{NotLeaderReply, Request};
 pub(crate) use worker::ForwardedRequestHandler;
 
 use codec::Reply;
@@ -64,15 +64,6 @@ const RETURN: Duration = Duration::from_millis(20);
 
 /// First and longest pause between attempts.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
-
-/// Reason why an attempt has no response yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RetryReason {
-    /// Another node leads the required shard.
-    NotLeader(NotLeader),
-    /// A command was proposed to this shard, and its outcome is unknown.
-    OutcomeUnknown(ShardId),
-}
 
 /// Reason why an attempt has ended without a response.
 enum AttemptError {
@@ -102,11 +93,13 @@ impl Retry {
 }
 
 /// A request that is forwarded to the leader of the required shard.
-pub(crate) struct LeaderForwarder<'j, 'a, B> {
-    app: &'a Arc<App>,
-    request: &'j RequestHead,
-    body: &'j mut RequestBody<B>,
-    context: &'j mut RequestContext<'a>,
+pub(crate) struct LeaderForwarder<'b, 'a, B> {
+    app: &'a App,
+    request: &'a Incoming<'a>,
+    body: &'b mut RequestBody<B>,
+    progress: Progress,
+    /// The endpoint and the tenant that the last attempt on this node has found.
+    target: Target<'a>,
     started: Instant,
     deadline: Instant,
     search: Search,
@@ -136,28 +129,29 @@ impl Search {
     }
 }
 
-impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
-    /// Creates the forwarder of a request. The times are the arrival of the request and the
-    /// client's deadline.
+impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
+    /// Creates the forwarder of a request. `times` reaches from its arrival to the client's deadline.
     pub fn new(
-        app: &'a Arc<App>,
-        request: &'j RequestHead,
-        body: &'j mut RequestBody<B>,
-        context: &'j mut RequestContext<'a>,
-        (started, deadline): (Instant, Instant),
+        request: &'a Incoming<'a>,
+        body: &'b mut RequestBody<B>,
+        progress: Progress,
+        target: Target<'a>,
+        times: Range<Instant>,
     ) -> Self {
-        Self { app, request, body, context, started, deadline, search: Search::default() }
+        let Range { start: started, end: deadline } = times;
+        let search = Search::default();
+        Self { app: request.app, request, body, progress, target, started, deadline, search }
     }
 
     /// Forwards the request to the leader of the required shard, until a node responds or the
     /// deadline passes. This node's replica has the first attempt.
-    pub async fn run(mut self, reason: RetryReason) -> Response {
+    pub async fn run(mut self, reason: RetryReason) -> (Response, Target<'a>) {
         if let RetryReason::NotLeader(NotLeader { shard, credentials }) = reason {
-            self.context.add_credentials(credentials);
+            self.progress.add_credentials(credentials);
             let deadline = self.deadline;
             if let Ok(Some(response)) = timeout_at(deadline, self.answer_from_replica(shard)).await
             {
-                return response;
+                return (response, self.target);
             }
         }
         let mut retry = Retry::local(reason);
@@ -186,21 +180,36 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             pause = (pause * 2).clamp(PAUSES.0, PAUSES.1);
         };
         let answered = answered.and_then(|response| self.check_outcome(outcome_unknown, response));
-        answered.unwrap_or_else(|error| {
-            let endpoint = self.context.endpoint;
-            let mut response =
-                self.app.protocols.error_response(self.app, endpoint, self.request, error);
-            pipeline::add_response_headers(self.app, self.request, self.context, &mut response);
-            cors::add_replica_headers(self.app, self.request, response.headers_mut());
+        let response = answered.unwrap_or_else(|error| {
+            let mut response = self.error_response(error);
+            finish::add_headers(self.request, &self.progress, &mut response);
             response
-        })
+        });
+        (response, self.target)
+    }
+
+    /// Returns the response for an error that no attempt has formatted.
+    fn error_response(&self, error: Error) -> Response {
+        let head = &self.request.head;
+        let mut response =
+            self.app.protocols.error_response(self.app, self.target.endpoint, head, error);
+        cors::add_replica_headers(self.app, head, response.headers_mut());
+        response
+    }
+
+    /// Makes another attempt on this node.
+    async fn attempt(&mut self) -> Result<Answer, RetryReason> {
+        let attempt =
+            pipeline::attempt(self.request, self.body, &mut self.progress, self.deadline).await;
+        self.target = attempt.target;
+        attempt.result
     }
 
     /// Makes another attempt at the current leader.
     async fn retry(&mut self, retry: &Retry, pause: Duration) -> Result<Response, AttemptError> {
         let shard = match retry.reason {
             RetryReason::NotLeader(not_leader) => {
-                self.context.add_credentials(not_leader.credentials);
+                self.progress.add_credentials(not_leader.credentials);
                 not_leader.shard
             }
             RetryReason::OutcomeUnknown(shard) => shard,
@@ -218,13 +227,10 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         let leader = runtime.node().find_leader(shard, &self.search.contacted, retry.hint);
         let leader = timeout_at(self.deadline, leader).await.map_err(|_| leaderless())?;
         match leader.map_err(Error::from)? {
-            Leader::Local => {
-                let app = self.app;
-                let request = self.request;
-                let deadline = self.deadline;
-                let here = pipeline::attempt(app, request, self.body, self.context, deadline).await;
-                here.map_err(|reason| AttemptError::Retry(Retry::local(reason)))
-            }
+            Leader::Local => match self.attempt().await {
+                Ok(answer) => Ok(answer.response),
+                Err(reason) => Err(AttemptError::Retry(Retry::local(reason))),
+            },
             Leader::Remote { node, term } => self.send(node, term, shard).await,
         }
     }
@@ -239,22 +245,26 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         self.search.record_attempt(peer);
         let runtime = self.app.runtime()?;
         let Some(gateway) = runtime.gateway() else { return Err(leaderless().into()) };
-        self.context.has_replica = runtime.has_replica(shard);
-        let endpoint = self.context.endpoint;
-        let body = self.body.read_for(endpoint, &self.request.headers, &self.app.settings).await;
-        let head = codec::request(self.request, self.context, body.as_ref().err().copied());
+        let has_replica = runtime.has_replica(shard);
+        let endpoint = self.target.endpoint;
+        let body = match endpoint {
+            Some(endpoint) => peek(self.request, endpoint, self.body).await,
+            None => Ok(Bytes::new()),
+        };
+        let fault = body.as_ref().err().copied();
+        let head = codec::request(&self.request.head, &self.progress, has_replica, fault);
         let body = body.unwrap_or_default();
         let left = self.deadline.saturating_duration_since(Instant::now()).saturating_sub(RETURN);
         tracing::debug!(
-            request_id = self.request.request_id.to_str().unwrap_or_default(),
+            request_id = self.request.head.request_id.to_str().unwrap_or_default(),
             %shard,
             node = gateway.name_of(peer),
             "a request goes to another node"
         );
-        let lines = self.context.takes_lines() && !self.body.is_empty();
+        let lines = endpoint.is_some_and(|it| it.takes_lines) && !self.body.is_empty();
         let settings = &self.app.settings;
         // Only the leader verifies the credentials.
-        let sender = Party::Network(Network::of(self.request.client));
+        let sender = Party::Network(Network::of(self.request.head.client));
         let replied = tokio::select! {
             biased;
             replied = janua_actors::request::payer::scope(sender, None, async {
@@ -280,8 +290,8 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
                 Ok(response)
             }
             Ok(Some(Reply::NotLeader(reply))) => {
-                self.context.merge_reply(&reply);
-                retry(RetryReason::NotLeader(reply.not_leader), reply.hint)
+                self.progress.merge(reply.progress);
+                retry(RetryReason::NotLeader(NotLeader::to(reply.shard)), reply.hint)
             }
             Ok(Some(Reply::OutcomeUnknown(shard))) => {
                 retry(RetryReason::OutcomeUnknown(shard), None)
@@ -312,20 +322,20 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
     /// - Its operation id or idempotency key identifies the retry.
     fn can_retry(&self) -> bool {
         let alone = self.app.runtime().map_or(true, |runtime| runtime.gateway().is_none());
-        let has_key =
-            self.request.method == Method::POST && idempotency::is_given(&self.request.headers);
-        let once = self.request.operation.is_some() || has_key || self.idempotent();
+        let has_key = self.request.head.method == Method::POST
+            && idempotency::is_given(&self.request.head.headers);
+        let once = self.request.head.operation.is_some() || has_key || self.idempotent();
         !alone && (once || !self.changes())
     }
 
     /// True if the request may change data.
     fn changes(&self) -> bool {
-        let by_method = !self.request.method.is_safe();
-        self.context.endpoint.map_or(by_method, Endpoint::changes)
+        let by_method = !self.request.head.method.is_safe();
+        self.target.endpoint.map_or(by_method, Endpoint::changes)
     }
 
     fn idempotent(&self) -> bool {
-        self.context.endpoint.is_some_and(|endpoint| endpoint.idempotent)
+        self.target.endpoint.is_some_and(|endpoint| endpoint.idempotent)
     }
 
     /// Checks the response to a request that may already have been executed. An error such as 404

@@ -8,15 +8,19 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use http_body_util::{BodyExt, Full};
 use janua_actors::gateway::{Chunk, Chunks, ReplyContent, RequestHandler};
+use janua_services::trace::TraceContext;
 use tokio::time::Instant;
 
-use super::RetryReason;
 use super::codec::{self, NotLeaderReply};
 use crate::app::App;
-use crate::pipeline::{self, RequestContext};
+use crate::error::RetryReason;
+use crate::pipeline;
 use crate::request::body::{BodyError, CHUNK, END, RequestBody};
+use crate::request::request_head::RequestHead;
 use crate::response::body::Body;
 use crate::response::response_headers;
+use crate::steps::finish::Attempt;
+use crate::steps::{Answer, Incoming, Sender};
 use crate::streams::event_stream;
 use crate::telemetry::request_span::RequestSpan;
 
@@ -68,23 +72,24 @@ async fn answer(
     chunks: Option<Chunks>,
     deadline: Instant,
 ) -> ReplyContent {
-    let span = RequestSpan::start_forwarded(app, &mut request.head);
-    let mut context = RequestContext::of_forwarded(&request);
+    let span = start_span(app, &mut request.head);
+    let incoming = Incoming { app, head: request.head, sender: Sender::Node };
+    let mut progress = request.progress;
     let mut body: RequestBody<Full<Bytes>> = match chunks {
         Some(chunks) => RequestBody::Remote(chunks),
         None => RequestBody::Buffered(request.body),
     };
-    let answered = pipeline::attempt(app, &request.head, &mut body, &mut context, deadline).await;
-    match answered {
-        Ok(mut response) => {
+    let Attempt { result, target } =
+        pipeline::attempt(&incoming, &mut body, &mut progress, deadline).await;
+    match result {
+        Ok(Answer { mut response, .. }) => {
             if let Some(span) = span {
                 span.end(response.status());
             }
             if !request.sender_has_replica {
                 event_stream::open(app, &mut response);
             }
-            let tenant =
-                context.served_tenant().and_then(|tenant| tenant.id().as_str().parse().ok());
+            let tenant = target.tenant.and_then(|tenant| tenant.id().as_str().parse().ok());
             response.headers_mut().extend(tenant.map(|id| (response_headers::TENANT, id)));
             let (head, body) = response.into_parts();
             match body {
@@ -96,16 +101,21 @@ async fn answer(
         }
         Err(RetryReason::NotLeader(not_leader)) => {
             let hint = app.runtime().ok().and_then(|runtime| runtime.leader_of(not_leader.shard));
-            context.add_credentials(not_leader.credentials);
-            ReplyContent::Whole(
-                codec::reply_not_leader(&NotLeaderReply::of(not_leader, hint, &context)),
-                Bytes::new(),
-            )
+            progress.add_credentials(not_leader.credentials);
+            let reply = NotLeaderReply { shard: not_leader.shard, hint, progress };
+            ReplyContent::Whole(codec::reply_not_leader(&reply), Bytes::new())
         }
         Err(RetryReason::OutcomeUnknown(shard)) => {
             ReplyContent::Whole(codec::outcome_unknown(shard), Bytes::new())
         }
     }
+}
+
+/// Continues the trace of a request, if the sending node has one.
+fn start_span(app: &App, head: &mut RequestHead) -> Option<RequestSpan> {
+    TraceContext::of(&head.headers)?;
+    let (endpoint, _) = app.find(head.listener, &head.method, head.uri.path()).ok()?;
+    RequestSpan::start_forwarded((&endpoint.method, endpoint.path), &app.settings.node_name, head)
 }
 
 /// Streams the rest of a response body, and then its end or the error.

@@ -13,14 +13,11 @@
 
 use std::sync::Arc;
 
-use janua_actors::tenant::TenantRef;
 use janua_base::ids::ConnectionId;
 use tokio::sync::{Mutex, watch};
 
-use super::key::{Key, Network};
-use super::{Limits, Meter, RateLimitSubject};
-use crate::call::Call;
-use crate::endpoint::Limit;
+use super::key::Key;
+use super::{Limit, Limits, Meter, RateLimitSubject};
 use crate::error::Error;
 
 /// The callbacks of one network for one connection.
@@ -44,14 +41,11 @@ pub struct CallbackPermit<'a> {
 
 impl<'a> CallbackPermit<'a> {
     /// Waits until the callback for a provider may run. The error is 429 if its network has failed too often.
-    pub async fn acquire(
-        call: &'a Call,
-        tenant: &TenantRef,
+    pub(crate) async fn acquire(
+        limits: &'a Limits,
+        subject: RateLimitSubject,
         provider: &str,
     ) -> Result<Self, Error> {
-        let limits = &call.app.limits;
-        let anonymous = RateLimitSubject::anonymous(tenant.number().0, Network::of(call.client));
-        let subject = RateLimitSubject { is_foreign: call.is_foreign, ..anonymous };
         let mut queue = None;
         if let Ok(connection) = provider.parse::<ConnectionId>()
             && limits.rates.authentication.count() > 0

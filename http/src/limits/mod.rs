@@ -4,6 +4,8 @@
 pub mod callbacks;
 pub mod counted;
 pub mod key;
+mod limit;
+pub(crate) mod redirects;
 pub(crate) mod remote;
 pub mod visitors;
 
@@ -19,8 +21,9 @@ use janua_services::clock::SharedClock;
 use janua_services::counters::Counters;
 use serde::{Deserialize, Serialize};
 
-use crate::endpoint::Limit;
+pub use self::limit::Limit;
 use crate::error::{Code, Error};
+pub use crate::response::response_headers::RateLimitStatus;
 use crate::settings::Rates;
 
 use callbacks::CallbackQueue;
@@ -57,19 +60,6 @@ impl RateLimitSubject {
         let api = Key::Network(tenant, network);
         Self { tenant, network, api, api_rate: None, user: None, is_foreign: false }
     }
-}
-
-/// Status of a rate limit in the headers of a response.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RateLimitStatus {
-    /// Name of the limit.
-    pub bucket: &'static str,
-    /// Maximum burst.
-    pub limit: u32,
-    /// Remaining requests.
-    pub remaining: u32,
-    /// Time at which the full burst is available again, in Unix seconds.
-    pub reset: u64,
 }
 
 /// A rate limit that a capability declares for the clients of its protocol.

@@ -7,8 +7,7 @@ use std::time::Duration;
 use janua_base::codec;
 use serde::{Deserialize, Serialize};
 
-use super::{Limits, RateLimitStatus, RateLimitSubject};
-use crate::endpoint::Limit;
+use super::{Limit, Limits, RateLimitStatus, RateLimitSubject};
 use crate::error::Error;
 
 /// Result of a count at the leader.

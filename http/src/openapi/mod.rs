@@ -14,56 +14,27 @@ use janua_base::task;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::example::ExampleBuilder;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, PathItem, PathsBuilder};
-use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, OneOfBuilder, Type};
+use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Type};
 use utoipa::openapi::security::{
     ApiKey, ApiKeyValue, HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme,
 };
 use utoipa::openapi::tag::TagBuilder;
 use utoipa::openapi::{
     ComponentsBuilder, ContactBuilder, Info, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder,
-    Ref, RefOr, ResponseBuilder, Schema, ServerBuilder,
+    RefOr, ResponseBuilder, Schema, ServerBuilder,
 };
 
 use crate::app::App;
 use crate::caller::ConsoleCookie;
+use crate::capability::Tag;
 use crate::endpoint::{Access, Endpoint, Limit};
 use crate::error::{Code, Error};
 use crate::request::input::{JSON, Schemas};
-use crate::response::document::Document;
+use crate::response::document::{Document, Published};
 use crate::types::fields::string;
 
 /// URL of the license text.
 const LICENSE: &str = "https://www.apache.org/licenses/LICENSE-2.0";
-
-/// Group of endpoints in the API documents. A capability declares it beside its endpoints.
-#[derive(Clone, Copy)]
-pub struct Tag {
-    /// Name of the tag in OpenAPI and of the directory in Postman.
-    pub name: &'static str,
-    /// One line about the endpoints of the group.
-    pub description: &'static str,
-    /// First segments of the paths that have this tag. A tag without segments covers all other paths.
-    pub segments: &'static [&'static str],
-}
-
-/// Credential of the clients of a protocol in the API documents.
-pub struct ClientScheme {
-    /// Name of the security scheme.
-    pub name: &'static str,
-    /// Noun phrase for the description of an operation: "the secret of a client".
-    pub credential: &'static str,
-    pub scheme: SecurityScheme,
-}
-
-/// The API document in all formats.
-pub struct Published {
-    /// Content of `/openapi.json`.
-    pub json: Document,
-    /// Content of `/openapi.yaml`.
-    pub yaml: Document,
-    /// Content of `/postman/collection.json`.
-    pub postman: Document,
-}
 
 /// Returns the API document of all endpoints. It is built on the first call, because most nodes never
 /// need it. Building takes CPU time, so it runs on a blocking thread.
@@ -240,26 +211,6 @@ fn conditions(endpoint: &Endpoint) -> String {
         Limit::Free => return format!("{needed} Counts in no bucket."),
     };
     format!("{needed} Counts in the bucket `{bucket}`.")
-}
-
-/// Describes the JSON envelope for error codes that have the same status.
-pub fn error_envelope(
-    endpoint: &Endpoint,
-    codes: &[Code],
-    schemas: &mut Schemas,
-) -> ResponseBuilder {
-    let mut schema: RefOr<Schema> = Ref::from_schema_name("Error").into();
-    let status = codes.first().map(|code| code.status());
-    if let Some(own) = endpoint.contents.iter().find(|content| Some(content.status) == status) {
-        let either = OneOfBuilder::new().item((own.schema)(schemas)).item(schema);
-        schema = Schema::OneOf(either.build()).into();
-    }
-    let examples = codes.iter().map(|code| {
-        let example = Ref::new(format!("#/components/examples/{}", code.as_str()));
-        (code.as_str(), RefOr::Ref(example))
-    });
-    let content = ContentBuilder::new().schema(Some(schema)).examples_from_iter(examples);
-    ResponseBuilder::new().content(JSON, content.build())
 }
 
 fn securities(endpoint: &Endpoint) -> Vec<SecurityRequirement> {

@@ -10,7 +10,6 @@ use http_body_util::BodyExt;
 use hyper::body::Body;
 use janua_actors::gateway::{Chunks, Source};
 
-use crate::endpoint::Endpoint;
 use crate::error::{Code, Detail, Error};
 use crate::request::lines::ChunkSender;
 use crate::settings::Settings;
@@ -100,29 +99,16 @@ impl<B: Stream> RequestBody<B> {
     /// Reads the whole body. Checks its media type, size and timeout.
     pub async fn whole(
         &mut self,
-        endpoint: &Endpoint,
+        media_types: &[&str],
+        max: usize,
         headers: &HeaderMap,
         settings: &Settings,
     ) -> Result<Bytes, Error> {
         if self.is_empty() {
             return Ok(Bytes::new());
         }
-        check_type(headers, endpoint.media_types)?;
-        let read = self.read(endpoint, headers, settings).await;
-        read.map_err(|fault| fault.error(endpoint.max_body(settings) as u64))
-    }
-
-    /// Reads the whole body if there is an endpoint that takes one. Checks its size and timeout, but not its media type.
-    pub async fn read_for(
-        &mut self,
-        endpoint: Option<&Endpoint>,
-        headers: &HeaderMap,
-        settings: &Settings,
-    ) -> Result<Bytes, BodyError> {
-        match endpoint.filter(|endpoint| endpoint.takes_body) {
-            Some(endpoint) => self.read(endpoint, headers, settings).await,
-            None => Ok(Bytes::new()),
-        }
+        check_type(headers, media_types)?;
+        self.read(max, headers, settings).await.map_err(|fault| fault.error(max as u64))
     }
 
     /// True if the body is known to be empty.
@@ -148,17 +134,16 @@ impl<B: Stream> RequestBody<B> {
         matches!(self, Self::Unread(_) | Self::Buffered(_))
     }
 
-    async fn read(
+    /// Reads the whole body. Checks its size and timeout, but not its media type.
+    pub async fn read(
         &mut self,
-        endpoint: &Endpoint,
+        max: usize,
         headers: &HeaderMap,
         settings: &Settings,
     ) -> Result<Bytes, BodyError> {
         let read = match self {
             Self::Buffered(read) => return read.clone(),
-            Self::Unread(body) => {
-                receive(headers, body, endpoint.max_body(settings), settings.timeouts.body).await
-            }
+            Self::Unread(body) => receive(headers, body, max, settings.timeouts.body).await,
             Self::Streaming(..) | Self::Remote(_) => Err(BodyError::Broken),
         };
         *self = Self::Buffered(read.clone());

@@ -3,10 +3,14 @@
 //! `X-Forwarded-Host` never change a URL or the tenant.
 
 use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use http::HeaderMap;
+use http::request::Parts;
 use ipnet::IpNet;
 use serde::Deserialize;
+
+use super::request_head::Listener;
 
 /// Returns the client's address. `X-Forwarded-For` is read from its end, where trusted proxies
 /// append. The first address that is not a trusted proxy is the client. Entries before it may be
@@ -29,16 +33,71 @@ pub fn client(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> IpAddr {
     client
 }
 
-/// True if the request names another client, but its sender is not trusted.
-pub fn is_ignored(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> bool {
-    let peer = peer.to_canonical();
-    headers.contains_key("x-forwarded-for") && !trusted.iter().any(|net| net.contains(&peer))
+/// The worth of a request's `X-Forwarded-For`, by its sender.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ForwardedFor {
+    /// A trusted proxy has sent the header, or a client has connected without one.
+    AsExpected,
+    /// The request names another client, but its sender is not trusted.
+    Untrusted,
+    /// A trusted proxy has sent no header.
+    Missing,
 }
 
-/// True if a trusted proxy has sent no `X-Forwarded-For`.
-pub fn is_missing(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> bool {
-    let peer = peer.to_canonical();
-    !headers.contains_key("x-forwarded-for") && trusted.iter().any(|net| net.contains(&peer))
+impl ForwardedFor {
+    /// Examines a request from `peer`.
+    pub fn of(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> Self {
+        let peer = peer.to_canonical();
+        let is_trusted = trusted.iter().any(|net| net.contains(&peer));
+        match (headers.contains_key("x-forwarded-for"), is_trusted) {
+            (true, false) => Self::Untrusted,
+            (false, true) => Self::Missing,
+            _ => Self::AsExpected,
+        }
+    }
+}
+
+/// The log's warnings about a proxy behind which all clients share one rate limit. Each appears once.
+#[derive(Default)]
+pub(crate) struct ProxyWarnings {
+    has_reported_untrusted: AtomicBool,
+    has_reported_missing: AtomicBool,
+}
+
+impl ProxyWarnings {
+    /// Warns if a request shows a wrong setup of a proxy. `is_of_backend` recognizes a request with a secret key.
+    pub fn check(
+        &self,
+        forwarded_for: ForwardedFor,
+        peer: IpAddr,
+        listener: Listener,
+        head: &Parts,
+        is_of_backend: fn(&HeaderMap) -> bool,
+    ) {
+        let is_first = |has_reported: &AtomicBool| !has_reported.swap(true, Ordering::Relaxed);
+        // Only a request for a page shows that the proxy omits the header. Health checks and commands may come from the
+        // proxy's IP address too, without that header.
+        let is_for_page = || head.uri.path().starts_with("/ui/") && listener != Listener::Admin;
+        match forwarded_for {
+            // A backend may send the IP address of its own client.
+            ForwardedFor::Untrusted
+                if !is_of_backend(&head.headers) && is_first(&self.has_reported_untrusted) =>
+            {
+                tracing::warn!(
+                    %peer,
+                    "X-Forwarded-For is ignored, because http.trusted_proxies does not contain its \
+                     sender: all clients behind this proxy share one rate limit"
+                );
+            }
+            ForwardedFor::Missing if is_for_page() && is_first(&self.has_reported_missing) => {
+                tracing::warn!(
+                    %peer,
+                    "a proxy in http.trusted_proxies sends no X-Forwarded-For: all clients behind it share one rate limit"
+                );
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Returns the address of the user for whom a server with a secret key sends a request:

@@ -9,9 +9,8 @@ use utoipa::openapi::Required;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
 
-use crate::call::Call;
 use crate::error::{Detail, Error};
-use crate::request::input::{Input, Schemas, reference};
+use crate::request::input::{Input, RawRequest, Schemas, reference};
 
 /// Maximum number of chunks that wait for the handler.
 const AHEAD: usize = 4;
@@ -146,8 +145,8 @@ impl<T: ToSchema + 'static> Input for Lines<T> {
 
     const TAKES_LINES: bool = true;
 
-    fn decode(call: &Call, _: &[u8]) -> Result<Self, Error> {
-        let chunks = call.chunks.lock().take();
+    fn decode(request: &RawRequest<'_>, _: &[u8]) -> Result<Self, Error> {
+        let chunks = request.chunks.lock().take();
         chunks.map(Self::new).ok_or_else(|| Error::internal("the body of a request was read twice"))
     }
 

@@ -2,7 +2,6 @@
 
 pub mod body;
 pub mod client_address;
-pub(crate) mod idempotency;
 pub mod input;
 pub mod json;
 pub mod lines;

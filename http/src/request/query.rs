@@ -13,9 +13,8 @@ use utoipa::ToSchema;
 use utoipa::openapi::schema::Object;
 use utoipa::openapi::{RefOr, Schema};
 
-use crate::call::Call;
 use crate::error::Error;
-use crate::request::input::{self, Input, Schemas};
+use crate::request::input::{self, Input, RawRequest, Schemas};
 use crate::request::json;
 
 /// Query parameters that have passed the validation of their type.
@@ -27,8 +26,8 @@ where
 {
     const TAKES_BODY: bool = false;
 
-    fn decode(call: &Call, _: &[u8]) -> Result<Self, Error> {
-        let value: T = decode(&call.query)?;
+    fn decode(request: &RawRequest<'_>, _: &[u8]) -> Result<Self, Error> {
+        let value: T = decode(request.query)?;
         input::validate(&value)?;
         Ok(Self(value))
     }

@@ -6,7 +6,28 @@ use std::sync::Arc;
 use http::{HeaderMap, HeaderValue, Method, Uri};
 use janua_actors::request::context::Operation;
 
-use crate::app::Listener;
+/// Listener that received a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Listener {
+    /// The listener for clients.
+    Public,
+    /// The separate listener for operators, if one is configured.
+    Admin,
+    /// Calls within the process, by an application that embeds the node. No socket leads to it.
+    Internal,
+    /// Calls of a starting node that applies its configuration document. They act as the operator, without a token.
+    /// No socket leads to it.
+    Bootstrap,
+    /// Calls of the API by an application that embeds the node. They act as the operator without a token, or as the
+    /// user of a [named session](crate::caller::SESSION). No socket leads to it.
+    Embedded,
+    /// The loopback listener for commands on this machine. It has no TLS, and also accepts `Settings::local_token`.
+    Local,
+    /// The listener for HTTP-01 and redirects. Its requests do not enter the pipeline.
+    Redirect,
+    /// The listener for a scraper. It has no TLS, and serves only metrics and health checks.
+    Metrics,
+}
 
 /// A request without its body.
 pub struct RequestHead {

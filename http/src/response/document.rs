@@ -13,9 +13,18 @@ use http::header::{
 };
 use http::{HeaderMap, HeaderValue, StatusCode};
 
-use crate::call::Call;
 use crate::response::body::Body;
 use crate::response::output::Response;
+
+/// The API document in all formats.
+pub struct Published {
+    /// Content of `/openapi.json`.
+    pub json: Document,
+    /// Content of `/openapi.yaml`.
+    pub yaml: Document,
+    /// Content of `/postman/collection.json`.
+    pub postman: Document,
+}
 
 /// A static document, plain and compressed.
 pub struct Document {
@@ -50,11 +59,15 @@ impl Document {
         &self.tag
     }
 
-    /// Creates the response with a document that contains the cluster's URL. At a tenant's host, it has the tenant's.
-    pub fn respond_at_host(&self, call: &Call) -> Response {
-        let Some(host) = &call.host else { return self.respond(&call.headers) };
-        let parts = self.replace(call.app.base_url_at(None), &host.url);
-        let mut response = self.respond_as(&call.headers, false);
+    /// Creates the response with a tenant's URL in place of the cluster's.
+    pub(crate) fn respond_with_url(
+        &self,
+        headers: &HeaderMap,
+        cluster_url: &str,
+        url: &str,
+    ) -> Response {
+        let parts = self.replace(cluster_url, url);
+        let mut response = self.respond_as(headers, false);
         if response.status() == StatusCode::OK {
             let length: usize = parts.iter().map(Bytes::len).sum();
             response.headers_mut().insert(CONTENT_LENGTH, HeaderValue::from(length));

@@ -9,10 +9,9 @@ use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 use utoipa::openapi::{RefOr, ResponseBuilder};
 
 use crate::error::Error;
-use crate::request::input::{Schemas, reference};
+use crate::request::input::{Schemas, reference, string};
 use crate::response::body::Body;
 use crate::response::serialize::StoredObjectFormatter;
-use crate::types::fields::string;
 
 /// An HTTP response.
 pub type Response = http::Response<Body>;

@@ -6,7 +6,6 @@ use http::header::{
 };
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 
-use crate::limits::RateLimitStatus;
 use crate::response::output::Response;
 
 /// Name of the node that produced the response.
@@ -15,6 +14,19 @@ const LIMIT: HeaderName = HeaderName::from_static("x-ratelimit-limit");
 const REMAINING: HeaderName = HeaderName::from_static("x-ratelimit-remaining");
 const RESET: HeaderName = HeaderName::from_static("x-ratelimit-reset");
 const BUCKET: HeaderName = HeaderName::from_static("x-ratelimit-bucket");
+
+/// Status of a rate limit in the headers of a response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RateLimitStatus {
+    /// Name of the limit.
+    pub bucket: &'static str,
+    /// Maximum burst.
+    pub limit: u32,
+    /// Remaining requests.
+    pub remaining: u32,
+    /// Time at which the full burst is available again, in Unix seconds.
+    pub reset: u64,
+}
 
 /// Adds the state of a rate limit; nothing if the limit is off.
 pub fn rate_limit(headers: &mut HeaderMap, limit_status: Option<RateLimitStatus>) {

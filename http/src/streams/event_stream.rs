@@ -20,9 +20,9 @@ use utoipa::openapi::{Object, ObjectBuilder};
 
 use crate::app::App;
 use crate::error::Error;
+use crate::request::input::string;
 use crate::response::body::{Body, Broken};
 use crate::response::output::Response;
-use crate::types::fields::string;
 
 /// The media type of event streams.
 pub const MEDIA_TYPE: &str = "text/event-stream";

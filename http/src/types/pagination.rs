@@ -11,7 +11,7 @@ use utoipa::openapi::schema::Object;
 
 use crate::call::Call;
 use crate::error::{Detail, Error};
-use crate::request::input::{Input, Schemas};
+use crate::request::input::{Input, RawRequest, Schemas};
 use crate::request::query::Query;
 
 const USUAL: u32 = 50;
@@ -99,9 +99,9 @@ where
 {
     const TAKES_BODY: bool = false;
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        let Query(filter) = Query::<F>::decode(call, body)?;
-        let Query(page) = Query::<PageQuery>::decode(call, body)?;
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
+        let Query(filter) = Query::<F>::decode(request, body)?;
+        let Query(page) = Query::<PageQuery>::decode(request, body)?;
         Ok(Self(filter, page))
     }
 

@@ -7,11 +7,10 @@ mod types;
 
 use http::StatusCode;
 use janua_http::call::Call;
-use janua_http::capability::Capability;
+use janua_http::capability::{Capability, Tag};
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
 use janua_http::error::{Code, Error, row};
 use janua_http::limits::counted::Counted;
-use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Created, Data, Done};

@@ -20,7 +20,7 @@ use janua_http::capability::Capability;
 use janua_http::configuration::Plan;
 use janua_http::endpoint::{Access, Limit, get, put};
 use janua_http::error::{Code, Error};
-use janua_http::request::input::{Empty, Input, JSON, Json, Schemas};
+use janua_http::request::input::{Empty, Input, JSON, Json, RawRequest, Schemas};
 use janua_http::request::json;
 use janua_http::request::query::Query;
 use janua_http::response::document::Document;
@@ -172,11 +172,8 @@ struct Request(Map<String, Value>, Options);
 impl Input for Request {
     const TAKES_BODY: bool = true;
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        let Query(options) = Query::<Options>::decode(call, body)?;
-        let expected = call.entity_tags(&IF_MATCH);
-        let is_bootstrap = call.caller.is_bootstrap;
-        let options = Options { expected, is_bootstrap, ..options };
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
+        let Query(options) = Query::<Options>::decode(request, body)?;
         Ok(Self(json::decode_fields(body)?, options))
     }
 
@@ -201,7 +198,12 @@ async fn replace(
     }
     let mut context = call.context();
     context.authorization.permission = Some(if may_write { WRITE.clone() } else { READ.clone() });
-    let options = Options { compares_secrets: may_write, ..options };
+    let options = Options {
+        expected: call.entity_tags(&IF_MATCH),
+        is_bootstrap: call.caller.is_bootstrap,
+        compares_secrets: may_write,
+        ..options
+    };
     let applied = apply(&call.app, call.tenant()?, &context, &document, &options).await?;
     Ok(Tagged(applied.etag.clone(), applied))
 }

@@ -7,10 +7,9 @@ mod tenant_roles;
 
 use garde::Validate;
 use janua_http::call::Call;
-use janua_http::capability::Capability;
+use janua_http::capability::{Capability, Tag};
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
-use janua_http::openapi::Tag;
 use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::{Created, Data, Done};
 use janua_http::types::fields::{self, FieldValue, Permissions, RequiredName};

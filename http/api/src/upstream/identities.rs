@@ -135,7 +135,8 @@ async fn link(
         .await;
     let started =
         started.map_err(|error| Error::from(error).rename_field("redirect_uri", "redirectUri"))?;
-    let cookies = vec![flow_cookie::set(&call, &started.flow, &started.browser, FLOW_SECONDS)?];
+    let cookies =
+        vec![flow_cookie::set(&call.app.settings, &started.flow, &started.browser, FLOW_SECONDS)?];
     Ok(WithCookies(Data(StartedLink { authorization_url: started.location }), cookies))
 }
 

@@ -18,7 +18,6 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error, SIGN_UP};
-use janua_http::limits::callbacks::CallbackPermit;
 use janua_http::request::input::{Empty, Schemas};
 use janua_http::request::query::Query;
 use janua_http::response::output::{Data, DataOrRedirect, Output, Redirect, Response, WithCookies};
@@ -257,7 +256,8 @@ pub(crate) async fn start_login(
         reauthenticate: false,
     };
     let started = UpstreamLogins::of(&tenant).start(&call.context(), provider, start).await?;
-    let cookies = vec![flow_cookie::set(call, &started.flow, &started.browser, FLOW_SECONDS)?];
+    let cookies =
+        vec![flow_cookie::set(&call.app.settings, &started.flow, &started.browser, FLOW_SECONDS)?];
     Ok(WithCookies(ToProvider(started), cookies))
 }
 
@@ -289,7 +289,7 @@ async fn end(
         proof: pkce::proof(body.code_verifier.as_deref()),
         caller: call.optional_session().await?,
     };
-    let permit = CallbackPermit::acquire(&call, &tenant, &provider).await?;
+    let permit = call.admit_callback(&tenant, &provider).await?;
     let login = UpstreamLogins::of(&tenant)
         .complete(&call.login_context(body.device_token.as_deref()), &provider, &returned, &by)
         .await;
@@ -311,9 +311,9 @@ async fn redirect_callback(
     let name = posted::read_name(&call, &provider, state.expose());
     let returned = CallbackParams { state, response, issuer: query.iss, name };
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
-    let cookie = flow_cookie::name(&call, &returned.flow());
+    let cookie = flow_cookie::name(&call.app.settings, &returned.flow());
     let browser = cookies::get(&call.headers, &cookie).map(Secret::given);
-    let permit = CallbackPermit::acquire(&call, &tenant, &provider).await?;
+    let permit = call.admit_callback(&tenant, &provider).await?;
     let redirect = UpstreamLogins::of(&tenant)
         .complete_redirect_flow(&call.context(), &provider, &returned, browser.as_ref())
         .await;

@@ -12,7 +12,7 @@ use janua_http::browser::cookies;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::request::body::has_media_type;
-use janua_http::request::input::{FORM, Input, JSON, Json, Schemas};
+use janua_http::request::input::{FORM, Input, JSON, Json, RawRequest, Schemas};
 use janua_identity::upstream::PostedName;
 use janua_services::upstream::{self, APPLE};
 use serde_json::Value;
@@ -43,14 +43,14 @@ impl Input for PostedCallback {
     const TAKES_BODY: bool = true;
     const MEDIA_TYPES: &'static [&'static str] = &[JSON, FORM];
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        if !has_media_type(&call.headers, &[FORM]) {
-            let Json(request) = Json::decode(call, body)?;
-            return Ok(Self::Json(request));
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
+        if !has_media_type(request.headers, &[FORM]) {
+            let Json(callback) = Json::decode(request, body)?;
+            return Ok(Self::Json(callback));
         }
         let kept = parse(body).filter(|(name, _)| KEPT.contains(&name.as_ref()));
         let query = Serializer::new(String::new()).extend_pairs(kept).finish();
-        Ok(Self::Form(query, name_cookie(call, body)))
+        Ok(Self::Form(query, name_cookie(request.settings.is_https(), body)))
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
@@ -59,14 +59,13 @@ impl Input for PostedCallback {
 }
 
 /// Creates the cookie for the name in a form, if it has one.
-fn name_cookie(call: &Call, form: &[u8]) -> Option<HeaderValue> {
+fn name_cookie(https: bool, form: &[u8]) -> Option<HeaderValue> {
     let user: Value = serde_json::from_str(&field(form, "user")?).ok()?;
     let mut value = Serializer::new(String::new());
     value.append_pair("state", &field(form, "state")?);
     for part in ["firstName", "lastName"] {
         value.append_pair(part, &upstream::name(user["name"][part].as_str()).unwrap_or_default());
     }
-    let https = call.app.settings.is_https();
     cookies::set(&cookies::name(NAME_COOKIE, https), &value.finish(), NAME_SECONDS, https)
 }
 

@@ -23,7 +23,8 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::Endpoint;
 use janua_http::endpoint::protocol::Protocol;
 use janua_http::error::Error;
-use janua_http::request::input::{FORM, Input};
+use janua_http::request::client_address::ForwardedFor;
+use janua_http::request::input::{FORM, Input, RawRequest};
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::Response;
 use janua_pages::PageProtocol;
@@ -90,7 +91,7 @@ impl Protocol for IssuerPages {
         PageProtocol.session_cookie(app, headers, tenant)
     }
 
-    fn prepare(&self, _app: &App, endpoint: &Endpoint, head: &mut Parts) {
+    fn prepare(&self, endpoint: &Endpoint, head: &mut Parts, _: ForwardedFor) {
         protocol::select_tenant(endpoint, head);
     }
 
@@ -121,7 +122,7 @@ impl Input for FormText {
     const TAKES_BODY: bool = true;
     const MEDIA_TYPES: &'static [&'static str] = &[FORM];
 
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         Ok(Self(String::from_utf8_lossy(body).into_owned()))
     }
 }

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use http::header::{ACCEPT, AUTHORIZATION, ORIGIN};
+use http::header::{ACCEPT, AUTHORIZATION, ORIGIN, STRICT_TRANSPORT_SECURITY};
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use janua_base::secret::SecretHash;
@@ -16,6 +16,7 @@ use janua_http::endpoint::Endpoint;
 use janua_http::endpoint::protocol::Protocol;
 use janua_http::error::Error;
 use janua_http::limits::key::{Key, Network};
+use janua_http::request::client_address::ForwardedFor;
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::Response;
 use janua_openid_actors::{Provider, ProxiedSite};
@@ -49,7 +50,8 @@ impl Protocol for ForwardAuthProtocol {
         "forward-auth"
     }
 
-    fn serves_proxies(&self) -> bool {
+    /// A proxy passes the method of its visitor on. The usual success of `OPTIONS` would admit that visitor.
+    fn takes_every_method(&self) -> bool {
         true
     }
 
@@ -59,8 +61,12 @@ impl Protocol for ForwardAuthProtocol {
             && !headers.contains_key(ACCESS_KEY)
     }
 
-    fn prepare(&self, _: &App, endpoint: &Endpoint, head: &mut Parts) {
+    fn prepare(&self, endpoint: &Endpoint, head: &mut Parts, forwarded_for: ForwardedFor) {
         select_tenant(endpoint, head);
+        // The handler takes the presence of this header as the sign of a trusted proxy.
+        if forwarded_for == ForwardedFor::Untrusted {
+            head.headers.remove("x-forwarded-for");
+        }
         let bearer = authorization(&head.headers, "Bearer").filter(|it| it.starts_with("jak_"));
         match bearer.and_then(|key| HeaderValue::from_str(key).ok()) {
             Some(key) => head.headers.insert(ACCESS_KEY, key),
@@ -77,6 +83,11 @@ impl Protocol for ForwardAuthProtocol {
         if head.method != Method::HEAD {
             head.method = Method::GET;
         }
+    }
+
+    /// The proxy passes the response to the visitor of another site. The header would force HTTPS on that site.
+    fn finish(&self, headers: &mut HeaderMap) {
+        headers.remove(STRICT_TRANSPORT_SECURITY);
     }
 
     fn authenticate<'a>(&self, request: ClientRequest<'a>) -> BoxFuture<'a, Result<Caller, Error>> {

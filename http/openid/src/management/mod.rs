@@ -16,9 +16,8 @@ mod saml_certificates;
 mod trusted_issuers;
 mod user_applications;
 
-use janua_http::capability::{Capability, ExportField};
+use janua_http::capability::{Capability, ExportField, Tag};
 use janua_http::endpoint::Access;
-use janua_http::openapi::Tag;
 use janua_state::frame::permission::Permission;
 
 const READ: Access = Access::Permission(&Permission::new("clients:read"));

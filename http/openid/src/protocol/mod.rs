@@ -26,6 +26,7 @@ use janua_http::limits::key::{Key, Network};
 use janua_http::limits::rate::Rate;
 use janua_http::limits::visitors::CountedFor;
 use janua_http::limits::{Bucket, RateLimitSubject};
+use janua_http::request::client_address::ForwardedFor;
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::{self, Raw, Response};
 use janua_openid_actors::{Provider, REALM_PATHS};
@@ -115,7 +116,7 @@ impl Protocol for OAuthProtocol {
     }
 
     /// An `Idempotency-Key` is ignored: it would let a client use a code twice.
-    fn prepare(&self, _: &App, endpoint: &Endpoint, head: &mut Parts) {
+    fn prepare(&self, endpoint: &Endpoint, head: &mut Parts, _: ForwardedFor) {
         select_tenant(endpoint, head);
         head.headers.remove("idempotency-key");
     }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::error::Error;
-use janua_http::request::input::{Form, Input, Schemas};
+use janua_http::request::input::{Form, Input, RawRequest, Schemas};
 use janua_http::types::fields::{self, FieldValue};
 use janua_identity::organizations::Organizations;
 use janua_identity::roles::Roles;
@@ -41,7 +41,7 @@ impl<T: DeserializeOwned + ToSchema + Send + 'static> Input for FormWithPermissi
     const TAKES_BODY: bool = true;
     const MEDIA_TYPES: &'static [&'static str] = Form::<T>::MEDIA_TYPES;
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         let pairs = form_urlencoded::parse(body);
         let checked: Vec<Cow<'_, str>> =
             pairs.filter(|(name, _)| name == FIELD).map(|(_, value)| value).collect();
@@ -49,7 +49,7 @@ impl<T: DeserializeOwned + ToSchema + Send + 'static> Input for FormWithPermissi
             .extend_pairs(pairs.filter(|(name, _)| name != FIELD))
             .append_pair(FIELD, &checked.join(" "))
             .finish();
-        Form::<T>::decode(call, joined.as_bytes()).map(|Form(form)| Self(form))
+        Form::<T>::decode(request, joined.as_bytes()).map(|Form(form)| Self(form))
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {

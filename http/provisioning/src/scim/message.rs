@@ -2,9 +2,8 @@
 
 use http::header::{CONTENT_TYPE, ETAG, LOCATION};
 use http::{HeaderValue, StatusCode};
-use janua_http::call::Call;
 use janua_http::error::Error;
-use janua_http::request::input::{Input, Schemas};
+use janua_http::request::input::{Input, RawRequest, Schemas};
 use janua_http::request::json;
 use janua_http::response::body::Body;
 use janua_http::response::output::{Output, Response};
@@ -26,7 +25,7 @@ impl Input for ScimBody {
     /// Some directories send SCIM messages as plain JSON (RFC 7644 §3.1).
     const MEDIA_TYPES: &'static [&'static str] = &[MEDIA_TYPE, "application/json"];
 
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         json::decode_fields(body).map(Self)
     }
 

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use bytes::{Buf, BufMut, Bytes};
 use http::uri::Uri;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header, response};
-use janua_actors::error::{NotLeader, VerifiedCredentials};
+use janua_actors::error::VerifiedCredentials;
 use janua_actors::gateway::CallReply;
 use janua_actors::request::context::Operation;
 use janua_actors::tokens::VerifiedToken;
@@ -18,10 +18,10 @@ use janua_base::timestamp::Timestamp;
 use super::worker;
 use crate::app::Listener;
 use crate::limits::RateLimitStatus;
-use crate::pipeline::RequestContext;
 use crate::request::body::BodyError;
 use crate::request::request_head::RequestHead;
 use crate::response::output::Response;
+use crate::steps::{Count, Progress};
 
 /// Version of this format. A node rejects requests in another version.
 const VERSION: u8 = 1;
@@ -42,28 +42,17 @@ const LEFT_OUT: [HeaderName; 8] = [
 pub(crate) struct Request {
     pub head: RequestHead,
     pub body: Result<Bytes, BodyError>,
-    pub credentials: VerifiedCredentials,
-    pub counted: Option<Option<RateLimitStatus>>,
-    pub admitted: bool,
+    pub progress: Progress,
     /// True if the sending node has a replica of the shard, and can therefore serve event streams itself.
     pub sender_has_replica: bool,
 }
 
 /// Reply of a node that does not lead the shard that the request needs.
 pub(crate) struct NotLeaderReply {
-    pub not_leader: NotLeader,
+    pub shard: ShardId,
     /// Id of the leader, if the node has one on record.
     pub hint: Option<u64>,
-    pub counted: Option<Option<RateLimitStatus>>,
-    pub admitted: bool,
-}
-
-impl NotLeaderReply {
-    /// Creates the reply from the state of the request that must be retried on another node.
-    pub fn of(not_leader: NotLeader, hint: Option<u64>, context: &RequestContext<'_>) -> Self {
-        let not_leader = NotLeader { credentials: context.credentials, ..not_leader };
-        Self { not_leader, hint, counted: context.counted, admitted: context.admitted }
-    }
+    pub progress: Progress,
 }
 
 /// Reply of another node to a forwarded request.
@@ -82,7 +71,8 @@ const IS_ADMITTED: u8 = 16;
 /// Encodes a request without its body, which is sent separately.
 pub(super) fn request(
     head: &RequestHead,
-    context: &RequestContext<'_>,
+    progress: &Progress,
+    has_replica: bool,
     fault: Option<BodyError>,
 ) -> Bytes {
     let mut out = Vec::with_capacity(1536);
@@ -107,8 +97,8 @@ pub(super) fn request(
     out.put_u64(operation.node);
     out.put_u64(operation.incarnation);
     out.put_u64(operation.number);
-    known(&mut out, context.credentials, context.counted, context.admitted);
-    out.put_u8(u8::from(context.has_replica));
+    write_progress(&mut out, progress);
+    out.put_u8(u8::from(has_replica));
     write_headers(&mut out, &head.headers, |name| LEFT_OUT.contains(name));
     out.into()
 }
@@ -139,13 +129,13 @@ pub(super) fn read_request(mut from: Bytes, buckets: &[&'static str]) -> Option<
         incarnation: from.try_get_u64().ok()?,
         number: from.try_get_u64().ok()?,
     };
-    let (credentials, counted, admitted) = read_known(&mut from, buckets)?;
+    let progress = read_progress(&mut from, buckets)?;
     let sender_has_replica = from.try_get_u8().ok()? != 0;
     let headers = read_headers(&mut from)?.into();
     let operation = (operation != Operation::default()).then_some(operation);
     let head = RequestHead { listener, method, uri, headers, client, request_id, operation };
     let body = fault.map_or(Ok(from), Err);
-    Some(Request { head, body, credentials, counted, admitted, sender_has_replica })
+    Some(Request { head, body, progress, sender_has_replica })
 }
 
 /// Encodes a response without its body, which follows at once or in chunks.
@@ -161,9 +151,9 @@ pub(super) fn answer(head: &response::Parts, in_chunks: bool) -> Bytes {
 pub(super) fn reply_not_leader(reply: &NotLeaderReply) -> Bytes {
     let mut out = Vec::with_capacity(128);
     out.put_u8(1);
-    out.put_u16(reply.not_leader.shard.0);
+    out.put_u16(reply.shard.0);
     out.put_u64(reply.hint.unwrap_or(0));
-    known(&mut out, reply.not_leader.credentials, reply.counted, reply.admitted);
+    write_progress(&mut out, &reply.progress);
     out.into()
 }
 
@@ -193,31 +183,26 @@ pub(super) fn reply(
         1 => {
             let shard = ShardId(from.try_get_u16().ok()?);
             let hint = Some(from.try_get_u64().ok()?).filter(|node| *node != 0);
-            let (credentials, counted, admitted) = read_known(&mut from, buckets)?;
-            let not_leader = NotLeader { shard, credentials };
-            Some(Reply::NotLeader(NotLeaderReply { not_leader, hint, counted, admitted }))
+            let progress = read_progress(&mut from, buckets)?;
+            Some(Reply::NotLeader(NotLeaderReply { shard, hint, progress }))
         }
         2 => Some(Reply::OutcomeUnknown(ShardId(from.try_get_u16().ok()?))),
         _ => None,
     }
 }
 
-/// Encodes results that the next node need not determine again: verified credentials, the rate
-/// limit and the admission.
-fn known(
-    out: &mut Vec<u8>,
-    credentials: VerifiedCredentials,
-    counted: Option<Option<RateLimitStatus>>,
-    admitted: bool,
-) {
-    let limit_status = counted.flatten();
+fn write_progress(out: &mut Vec<u8>, &Progress { credentials, count, is_admitted }: &Progress) {
+    let limit_status = match count {
+        Count::Taken(status) => Some(status),
+        Count::Pending | Count::Unlimited | Count::Probe => None,
+    };
     let flag = |set: bool, flag: u8| if set { flag } else { 0 };
     out.put_u8(
         flag(credentials.token.is_some(), HAS_TOKEN)
             | flag(credentials.operator, IS_OPERATOR)
-            | flag(counted.is_some(), IS_COUNTED)
+            | flag(count != Count::Pending, IS_COUNTED)
             | flag(limit_status.is_some(), HAS_LIMIT_STATUS)
-            | flag(admitted, IS_ADMITTED),
+            | flag(is_admitted, IS_ADMITTED),
     );
     if let Some(token) = credentials.token {
         out.put_u32(token.tenant.0);
@@ -234,16 +219,17 @@ fn known(
     }
 }
 
-type Known = (VerifiedCredentials, Option<Option<RateLimitStatus>>, bool);
-
-fn read_known(from: &mut Bytes, buckets: &[&'static str]) -> Option<Known> {
+fn read_progress(from: &mut Bytes, buckets: &[&'static str]) -> Option<Progress> {
     let flags = from.try_get_u8().ok()?;
     let has = |flag: u8| flags & flag != 0;
     let token = if has(HAS_TOKEN) { Some(read_token(from)?) } else { None };
     let limit_status =
         if has(HAS_LIMIT_STATUS) { Some(read_limit_status(from, buckets)?) } else { None };
-    let counted = has(IS_COUNTED).then_some(limit_status);
-    Some((VerifiedCredentials { token, operator: has(IS_OPERATOR) }, counted, has(IS_ADMITTED)))
+    Some(Progress {
+        credentials: VerifiedCredentials { token, operator: has(IS_OPERATOR) },
+        count: if has(IS_COUNTED) { Count::after(limit_status) } else { Count::Pending },
+        is_admitted: has(IS_ADMITTED),
+    })
 }
 
 fn read_token(from: &mut Bytes) -> Option<VerifiedToken> {

@@ -36,28 +36,22 @@ const SHOWN: RateLimitStatus =
 
 const BUCKETS: &[&str] = &["auth", "api"];
 
-fn context() -> RequestContext<'static> {
+fn progress() -> Progress {
     let credentials = VerifiedCredentials { token: Some(token()), operator: true };
-    RequestContext {
-        credentials,
-        counted: Some(Some(SHOWN)),
-        admitted: true,
-        ..RequestContext::default()
-    }
+    Progress { credentials, count: Count::Taken(SHOWN), is_admitted: true }
 }
 
-fn sent(
-    head: &RequestHead,
-    context: &RequestContext<'_>,
-    fault: Option<BodyError>,
-    body: &[u8],
-) -> Bytes {
-    [&request(head, context, fault)[..], body].concat().into()
+fn sent(head: &RequestHead, progress: &Progress, fault: Option<BodyError>, body: &[u8]) -> Bytes {
+    [&request(head, progress, false, fault)[..], body].concat().into()
+}
+
+fn not_leader() -> NotLeaderReply {
+    NotLeaderReply { shard: ShardId(9), hint: Some(2), progress: progress() }
 }
 
 #[test]
 fn a_request_is_forwarded_without_its_connection_headers() {
-    let read = read_request(sent(&head(), &context(), None, b"{}"), BUCKETS).expect("a request");
+    let read = read_request(sent(&head(), &progress(), None, b"{}"), BUCKETS).expect("a request");
     let expected = head();
     assert_eq!((read.head.listener, &read.head.method), (Listener::Admin, &Method::PATCH));
     assert_eq!(read.head.uri, expected.uri);
@@ -65,23 +59,26 @@ fn a_request_is_forwarded_without_its_connection_headers() {
     assert_eq!(read.head.request_id, expected.request_id);
     assert_eq!(read.head.operation, expected.operation);
     assert_eq!(read.body, Ok(Bytes::from_static(b"{}")));
-    assert_eq!(read.credentials, context().credentials);
-    assert_eq!((read.counted, read.admitted), (Some(Some(SHOWN)), true));
+    assert_eq!(read.progress.credentials, progress().credentials);
+    assert_eq!((read.progress.count, read.progress.is_admitted), (Count::Taken(SHOWN), true));
     let headers = HeaderMap::clone(&expected.headers);
     assert_eq!(*read.head.headers, headers);
 }
 
 #[test]
 fn an_unreadable_body_is_distinguished_from_an_empty_one() {
-    let sent = sent(&head(), &RequestContext::default(), Some(BodyError::Late), b"");
+    let sent = sent(&head(), &Progress::default(), Some(BodyError::Late), b"");
     let read = read_request(sent, BUCKETS).expect("a request");
     assert_eq!(read.body, Err(BodyError::Late));
-    assert_eq!((read.counted, read.credentials), (None, VerifiedCredentials::default()));
+    assert_eq!(
+        (read.progress.count, read.progress.credentials),
+        (Count::Pending, VerifiedCredentials::default())
+    );
 }
 
 #[test]
 fn truncated_requests_and_other_versions_are_rejected() {
-    let whole = sent(&head(), &context(), None, b"");
+    let whole = sent(&head(), &progress(), None, b"");
     for length in 0..whole.len() {
         assert!(read_request(whole.slice(..length), BUCKETS).is_none(), "{length} bytes of it");
     }
@@ -101,13 +98,12 @@ fn each_kind_of_reply_is_decoded_as_itself() {
     let Some(Reply::Answer(read)) = reply(whole(sent), BUCKETS) else { panic!("no answer") };
     assert_eq!(read.status(), 409);
     assert_eq!(read.headers()["x-a"], "b");
-    let not_leader = NotLeader { shard: ShardId(9), credentials: VerifiedCredentials::default() };
-    let sent = reply_not_leader(&NotLeaderReply::of(not_leader, Some(2), &context()));
+    let sent = reply_not_leader(&not_leader());
     let Some(Reply::NotLeader(read)) = reply(whole(sent), BUCKETS) else { panic!("no hint") };
-    assert_eq!((read.not_leader.shard, read.hint), (ShardId(9), Some(2)));
+    assert_eq!((read.shard, read.hint), (ShardId(9), Some(2)));
     assert_eq!(
-        (read.not_leader.credentials, read.counted),
-        (context().credentials, Some(Some(SHOWN)))
+        (read.progress.credentials, read.progress.count),
+        (progress().credentials, Count::Taken(SHOWN))
     );
     assert!(matches!(
         reply(whole(outcome_unknown(ShardId(3))), BUCKETS),
@@ -117,36 +113,36 @@ fn each_kind_of_reply_is_decoded_as_itself() {
 }
 
 fn sample_requests() -> Vec<Vec<u8>> {
-    let mut samples = vec![request(&head(), &context(), None)];
+    let mut samples = vec![request(&head(), &progress(), false, None)];
     // The flags occur in different combinations, so two flags cannot swap their bits.
     let credentials = VerifiedCredentials { token: None, operator: true };
-    for (listener, context) in [
-        (Listener::Public, RequestContext { credentials, ..Default::default() }),
-        (Listener::Admin, RequestContext { counted: Some(None), ..Default::default() }),
-        (Listener::Admin, RequestContext { counted: Some(Some(SHOWN)), ..Default::default() }),
-        (Listener::Internal, RequestContext { admitted: true, ..Default::default() }),
-        (Listener::Bootstrap, RequestContext { has_replica: true, ..Default::default() }),
+    for (listener, progress) in [
+        (Listener::Public, Progress { credentials, ..Default::default() }),
+        (Listener::Admin, Progress { count: Count::Unlimited, ..Default::default() }),
+        (Listener::Admin, Progress { count: Count::Taken(SHOWN), ..Default::default() }),
+        (Listener::Internal, Progress { is_admitted: true, ..Default::default() }),
+        (Listener::Bootstrap, Progress::default()),
     ] {
         let head = RequestHead { listener, client: [192, 0, 2, 1].into(), ..head() };
-        samples.push(request(&head, &context, None));
+        let has_replica = listener == Listener::Bootstrap;
+        samples.push(request(&head, &progress, has_replica, None));
     }
     for fault in (0..=u8::MAX).filter_map(BodyError::from_code) {
         let body = format!("{fault:?}");
-        samples.push(sent(&head(), &RequestContext::default(), Some(fault), body.as_bytes()));
+        samples.push(sent(&head(), &Progress::default(), Some(fault), body.as_bytes()));
     }
     let embedded = RequestHead { listener: Listener::Embedded, ..head() };
-    samples.push(request(&embedded, &RequestContext::default(), None));
+    samples.push(request(&embedded, &Progress::default(), false, None));
     samples.into_iter().map(Vec::from).collect()
 }
 
 fn sample_replies() -> Vec<Vec<u8>> {
     let response = http::Response::builder().status(409).header("x-a", "b").body(()).unwrap();
     let (head, ()) = response.into_parts();
-    let not_leader = NotLeader { shard: ShardId(9), credentials: VerifiedCredentials::default() };
     vec![
         answer(&head, false).into(),
         answer(&head, true).into(),
-        reply_not_leader(&NotLeaderReply::of(not_leader, Some(2), &context())).into(),
+        reply_not_leader(&not_leader()).into(),
         outcome_unknown(ShardId(3)).into(),
     ]
 }

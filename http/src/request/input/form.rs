@@ -7,8 +7,7 @@ use utoipa::openapi::Required;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
 
-use super::{FORM, Input, Schemas, reference};
-use crate::call::Call;
+use super::{FORM, Input, RawRequest, Schemas, reference};
 use crate::error::{Detail, Error};
 
 /// Maximum number of fields of a form.
@@ -28,7 +27,7 @@ impl<T: DeserializeOwned + ToSchema + Send + 'static> Input for Form<T> {
     const TAKES_BODY: bool = true;
     const MEDIA_TYPES: &'static [&'static str] = &[FORM];
 
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         T::deserialize(fields(body)?).map(Self).map_err(malformed)
     }
 

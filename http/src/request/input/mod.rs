@@ -4,6 +4,8 @@ mod form;
 mod strict;
 
 use garde::Validate;
+use http::HeaderMap;
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 use utoipa::openapi::content::ContentBuilder;
@@ -13,9 +15,10 @@ use utoipa::openapi::{ObjectBuilder, Ref, RefOr, Required, Schema};
 
 pub use self::form::Form;
 pub use self::strict::StrictJson;
-use crate::call::Call;
 use crate::error::Error;
+use crate::request::lines::Chunks;
 use crate::request::{json, validation};
+use crate::settings::Settings;
 
 /// Schemas that a description references, by name.
 pub type Schemas = Vec<(String, RefOr<Schema>)>;
@@ -32,6 +35,18 @@ pub const FORM: &str = "application/x-www-form-urlencoded";
 /// Maximum number of invalid fields that a response lists.
 const MAX_DETAILS: usize = 100;
 
+/// The parts of a request from which an input is decoded, beside its body.
+pub struct RawRequest<'a> {
+    /// The query string, without the question mark.
+    pub query: &'a str,
+    /// The request's headers.
+    pub headers: &'a HeaderMap,
+    /// The settings of this node.
+    pub settings: &'a Settings,
+    /// The body, for an input that reads it as a stream.
+    pub(crate) chunks: &'a Mutex<Option<Chunks>>,
+}
+
 /// Input of a handler, beside the call.
 pub trait Input: Sized + Send + 'static {
     /// True if the pipeline reads a body before it calls the handler.
@@ -44,7 +59,7 @@ pub trait Input: Sized + Send + 'static {
     const TAKES_LINES: bool = false;
 
     /// Decodes the input from the request.
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error>;
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error>;
 
     /// Describes the body; see [`Describe`].
     fn describe(_: &mut Schemas) -> Option<RequestBody> {
@@ -63,7 +78,7 @@ pub struct Empty;
 impl Input for Empty {
     const TAKES_BODY: bool = false;
 
-    fn decode(_: &Call, _: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, _: &[u8]) -> Result<Self, Error> {
         Ok(Self)
     }
 }
@@ -77,7 +92,7 @@ where
 {
     const TAKES_BODY: bool = true;
 
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(_: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         let value: T = json::decode(body)?;
         validate(&value)?;
         Ok(Self(value))
@@ -97,8 +112,8 @@ where
 {
     const TAKES_BODY: bool = true;
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        let Json(value) = Json::decode(call, if body.is_empty() { b"{}" } else { body })?;
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
+        let Json(value) = Json::decode(request, if body.is_empty() { b"{}" } else { body })?;
         Ok(Self(value))
     }
 
@@ -129,6 +144,11 @@ pub fn reference<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema> {
     schemas.push((T::name().into_owned(), T::schema()));
     T::schemas(schemas);
     Ref::from_schema_name(T::name()).into()
+}
+
+/// Returns the schema of a string with an example.
+pub fn string(example: &str) -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::String).examples([example])
 }
 
 /// Returns the schema of a body that is plain text.

@@ -8,8 +8,7 @@ use utoipa::openapi::request_body::RequestBody;
 use utoipa::openapi::schema::ArrayItems;
 use utoipa::openapi::{RefOr, Schema};
 
-use super::{Input, Json, Schemas, reference};
-use crate::call::Call;
+use super::{Input, Json, RawRequest, Schemas, reference};
 use crate::error::{Detail, Error};
 use crate::request::json;
 
@@ -28,7 +27,7 @@ where
 {
     const TAKES_BODY: bool = true;
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
+    fn decode(raw: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
         let mut named = Schemas::new();
         let request = reference::<T>(&mut named);
         let response = reference::<R>(&mut named);
@@ -36,7 +35,7 @@ where
         if let Some(path) = find_unknown(&fields, vec![&request, &response], &named) {
             return Err(Error::invalid(vec![Detail::new(&path[1..], "is not known")]));
         }
-        Json::<T>::decode(call, body).map(|Json(value)| Self(value, PhantomData))
+        Json::<T>::decode(raw, body).map(|Json(value)| Self(value, PhantomData))
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {

@@ -44,5 +44,6 @@ pub use self::permissions::{
     MAX_PERMISSIONS, NonEmptyPermissions, Permissions, Role, SinglePermission, SystemRoles,
     TenantRoleKey,
 };
-pub use self::rule::{Rule, Violation, not_empty, string, string_or_integer};
+pub use self::rule::{Rule, Violation, not_empty, string_or_integer};
 pub use self::secrets::{OneTimeCode, Password, SigningSecret, Token};
+pub use crate::request::input::string;

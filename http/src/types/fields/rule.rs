@@ -53,11 +53,6 @@ pub fn not_empty(text: &str) -> Result<(), Violation> {
     if text.is_empty() { Err(Violation::missing()) } else { Ok(()) }
 }
 
-/// Returns the schema of a string with an example.
-pub fn string(example: &str) -> ObjectBuilder {
-    ObjectBuilder::new().schema_type(Type::String).examples([example])
-}
-
 /// Returns the schema of a string that a client may also send as a whole number. The description
 /// of the string applies to both forms.
 pub fn string_or_integer(string: ObjectBuilder) -> Schema {

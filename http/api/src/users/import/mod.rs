@@ -10,7 +10,7 @@ use garde::Validate;
 use janua_actors::request::context::Context;
 use janua_http::call::Call;
 use janua_http::error::{Code, Detail, Error};
-use janua_http::request::input::{Input, Schemas};
+use janua_http::request::input::{Input, RawRequest, Schemas};
 use janua_http::request::json;
 use janua_http::request::lines::{Line, Lines};
 use janua_http::request::query::Query;
@@ -51,9 +51,9 @@ impl<T: ToSchema + 'static> Input for ImportRequest<T> {
 
     const TAKES_LINES: bool = true;
 
-    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
-        let Query(query) = Query::decode(call, body)?;
-        Ok(Self(query, Lines::decode(call, body)?))
+    fn decode(request: &RawRequest<'_>, body: &[u8]) -> Result<Self, Error> {
+        let Query(query) = Query::decode(request, body)?;
+        Ok(Self(query, Lines::decode(request, body)?))
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {

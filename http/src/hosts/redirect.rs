@@ -4,44 +4,14 @@
 //! the right host ignores. A request that returns with it proves the loop, and receives a page. Other redirects keep
 //! their URL, so that the parameter stays out of bookmarks.
 
-use std::hash::{BuildHasher, RandomState};
-use std::time::Duration;
-
-use http::header::{HOST, LOCATION};
+use http::header::LOCATION;
 use http::{HeaderValue, StatusCode};
-use janua_base::rate::Rate;
-use janua_base::timestamp::Timestamp;
-use janua_services::counters::Counters;
 use janua_state::identity::tenants::host_of;
 
 use crate::app::App;
 use crate::error::Error;
 use crate::request::request_head::RequestHead;
 use crate::response::output::Response;
-
-/// Equal redirects without the parameter.
-const UNMARKED: Rate = Rate::new(3, Duration::from_secs(60));
-
-/// The counts of recent redirects, by a short hash that bounds their number. A collision only adds the parameter.
-pub(crate) struct RecentRedirects {
-    counters: Counters<u16>,
-    hasher: RandomState,
-}
-
-impl Default for RecentRedirects {
-    fn default() -> Self {
-        Self { counters: Counters::new("host_redirects"), hasher: RandomState::new() }
-    }
-}
-
-impl RecentRedirects {
-    /// Counts a redirect, and returns true if it may be part of a loop.
-    fn count(&self, request: &RequestHead, location: &str, now: Timestamp) -> bool {
-        let key = (request.client, &request.method, request.headers.get(HOST), location);
-        let hash = self.hasher.hash_one(key) as u16;
-        self.counters.update(hash, |counter| counter.take(UNMARKED, now)).is_err()
-    }
-}
 
 /// Returns the redirect to an absolute URL, or the page if the request has followed it already.
 pub(crate) fn respond(app: &App, request: &RequestHead, url: &str) -> Result<Response, Error> {

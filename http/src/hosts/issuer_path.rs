@@ -54,7 +54,7 @@ pub(super) fn rewrite(app: &App, host: Option<&TenantHost>, head: &mut Parts) ->
 }
 
 /// Rejects a request that was sent below another issuer path than its tenant's.
-pub(super) async fn check(headers: &HeaderMap, caller: &Caller) -> Result<(), Error> {
+pub(crate) async fn check(headers: &HeaderMap, caller: &Caller) -> Result<(), Error> {
     let Some(sent) = headers.get(SENT) else { return Ok(()) };
     let tenant = caller.tenant.as_ref().ok_or_else(Error::not_found)?.cached().await?;
     let is_own = tenant.urls.own.issuer_path.as_ref().is_some_and(|own| sent == own);

@@ -1,51 +1,60 @@
-//! First step of the pipeline after routing: the caller of a request, and the address of its client.
+//! Second step: verifies the caller of a request, and determines the IP address of its client.
 
 use std::net::IpAddr;
 
+use bytes::Bytes;
 use http::{HeaderMap, HeaderName};
 
-use crate::app::App;
+use super::body::peek;
+use super::route::Route;
+use super::{Incoming, Progress};
 use crate::caller::{self, APPLICATION_KEY, Caller, CredentialSource};
 use crate::endpoint::Endpoint;
 use crate::error::{Detail, Error};
-use crate::pipeline::RequestContext;
 use crate::request::body::{RequestBody, Stream};
 use crate::request::client_address;
-use crate::request::request_head::RequestHead;
 
 /// Header in which a server with a secret key states the exact address of its visitor.
 const VISITOR_ADDRESS: HeaderName = HeaderName::from_static("x-janua-visitor-address");
 
-/// Verifies the caller. The address is that of the request, or of the user for whom a server acts.
-pub(crate) async fn identify<B: Stream>(
-    app: &App,
-    endpoint: &Endpoint,
-    request: &RequestHead,
+/// A request whose credentials were examined.
+pub(crate) struct Identified<'a> {
+    pub route: Route<'a>,
+    /// The error is reported only after the count.
+    pub caller: Result<Caller, Error>,
+    /// The IP address of the request, or of the user for whom a server acts.
+    pub client: IpAddr,
+}
+
+/// Verifies the caller.
+pub(crate) async fn caller<'a, B: Stream>(
+    route: Route<'a>,
     body: &mut RequestBody<B>,
-    context: &RequestContext<'_>,
-) -> (Result<Caller, Error>, IpAddr) {
-    let wanted = endpoint.protocol.has_credentials_in_body().then_some(endpoint);
-    let read = body.read_for(wanted, &request.headers, &app.settings).await.unwrap_or_default();
-    let claimed =
-        CredentialSource { headers: &request.headers, body: &read, listener: request.listener };
+    progress: &Progress,
+) -> Identified<'a> {
+    let Route { request, endpoint, .. } = route;
+    let Incoming { app, head, .. } = request;
+    let read = if endpoint.protocol.has_credentials_in_body() {
+        peek(request, endpoint, body).await.unwrap_or_default()
+    } else {
+        Bytes::new()
+    };
+    let claimed = CredentialSource { headers: &head.headers, body: &read, listener: head.listener };
     let resolved =
-        caller::resolve(app, endpoint, claimed, context.credentials, context.admitted).await;
-    let (caller, stated) = match resolved.and_then(|it| for_visitor(endpoint, it, &request.headers))
-    {
+        caller::resolve(app, endpoint, claimed, progress.credentials, progress.is_admitted).await;
+    let (caller, stated) = match resolved.and_then(|it| for_visitor(endpoint, it, &head.headers)) {
         Ok(identified) => identified,
-        Err(error) => return (Err(error), request.client),
+        Err(error) => return Identified { route, caller: Err(error), client: head.client },
     };
     let client = match stated {
         Some(address) => address,
         None if caller.is_server() => {
-            let read = body.read_for(Some(endpoint), &request.headers, &app.settings).await;
-            let read = read.unwrap_or_default();
-            let trusted = &app.settings.trusted_proxies;
-            client_address::user(request.client, &request.headers, &read, trusted)
+            let read = peek(request, endpoint, body).await.unwrap_or_default();
+            client_address::user(head.client, &head.headers, &read, &app.settings.trusted_proxies)
         }
-        None => request.client,
+        None => head.client,
     };
-    (Ok(caller), client)
+    Identified { route, caller: Ok(caller), client }
 }
 
 /// Returns the caller, and the address that it states for a visitor.

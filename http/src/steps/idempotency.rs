@@ -5,10 +5,10 @@ use http::{HeaderMap, HeaderName, Method};
 use janua_actors::request::context::ClientIdempotencyKey;
 use sha2::{Digest, Sha256};
 
+use super::access::ORGANIZATION_ID;
 use crate::caller::Caller;
 use crate::endpoint::Endpoint;
 use crate::error::{Detail, Error};
-use crate::pipeline::access::ORGANIZATION_ID;
 use crate::request::request_head::RequestHead;
 
 const HEADER: HeaderName = HeaderName::from_static("idempotency-key");

@@ -3,11 +3,16 @@
 //! Invariant: the node that receives a request writes the tenant of its `Host` into `X-Tenant-ID`. All rules for that
 //! header then apply, on every node and in the cache of token checks.
 
+pub(crate) mod issuer_path;
+pub(crate) mod loopback;
+mod redirect;
+
 use std::sync::Arc;
 
 use http::header::{FORWARDED, HOST, SET_COOKIE};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Uri};
+use janua_actors::error::RequestError;
 use janua_actors::routing::hosts::Hosts;
 use janua_actors::runtime::Runtime;
 use janua_actors::tenant::TenantRef;
@@ -19,9 +24,8 @@ use janua_state::identity::tenants::host_of;
 use tokio::time::Instant;
 use url::Url;
 
-use super::RequestContext;
+pub(crate) use self::redirect::replaced_host_page;
 use crate::app::{App, Listener};
-use crate::browser::host_redirect;
 use crate::caller::console::CONSOLE;
 use crate::caller::{Caller, Claims, TENANT_ID};
 use crate::endpoint::{Access, Endpoint, is_administrative};
@@ -38,8 +42,109 @@ const IN_QUERY: [Purpose; 5] = [
     Purpose::Invitation,
 ];
 
+/// The host and the listener at which a client's request has arrived.
+pub(crate) struct Site {
+    /// The host, if it belongs to a tenant.
+    pub host: Option<Arc<TenantHost>>,
+    /// The error for a request that this host or listener does not serve.
+    refusal: Option<Code>,
+}
+
+/// Returns the tenant's host of a request, and rewrites its path to the form in which the endpoints are declared.
+pub(crate) async fn resolve(
+    app: &App,
+    listener: Listener,
+    head: &mut Parts,
+    arrival: Instant,
+) -> Option<Arc<TenantHost>> {
+    let exists = |path: &str| app.router(listener).path(path).is_some();
+    if listener == Listener::Admin {
+        app.admin_base_path.strip(&mut head.uri, exists);
+    }
+    let host = match listener {
+        Listener::Public => find(app, head, arrival).await,
+        _ => None,
+    };
+    if host.is_none() && listener != Listener::Embedded {
+        app.base_path.strip(&mut head.uri, exists);
+    }
+    issuer_path::rewrite(app, host.as_deref(), head);
+    host
+}
+
+impl Site {
+    /// Names the tenant of the host in a request, and decides if the request is served here.
+    pub fn enter(
+        app: &App,
+        listener: Listener,
+        host: Option<Arc<TenantHost>>,
+        endpoint: Option<&Endpoint>,
+        head: &mut Parts,
+    ) -> Self {
+        let refusal = match &host {
+            Some(host) => select(host, endpoint, head).err(),
+            None => is_hidden(app, listener, head.uri.path()).then_some(Code::ResourceNotFound),
+        };
+        Self { host, refusal }
+    }
+
+    /// Returns the error or the redirect for a request that is not served here.
+    pub fn refuse(&self, app: &App, request: &RequestHead) -> Option<Result<Response, Error>> {
+        if let Some(code) = self.refusal {
+            return Some(Err(code.into()));
+        }
+        let former = self.host.as_ref().filter(|host| host.is_former)?;
+        Some(redirect_from_former(app, former, request))
+    }
+
+    /// True if a browser opens an endpoint at a host that must not serve it.
+    ///
+    /// Invariant: with several tenants, only a known host serves pages. The visitor of a released host, or of a proxy that
+    /// replaces `Host`, would otherwise enter a password on the page of the default tenant, whose hook can receive it.
+    pub fn is_misdirected(&self, app: &App, endpoint: &Endpoint, request: &RequestHead) -> bool {
+        if !is_navigation(endpoint)
+            || endpoint.serves_backends
+            || request.listener != Listener::Public
+        {
+            return false;
+        }
+        let Ok(runtime) = app.runtime() else { return false };
+        let may_serve = self.host.is_some()
+            || is_at_cluster(app, runtime, request)
+            || Hosts::of(runtime.node()).has_single_tenant();
+        !may_serve || is_replaced(app, request)
+    }
+}
+
+/// True if a listener answers 404 for a path, although it may have a route.
+///
+/// Decision: the IP address of the peer does not count. Behind a local proxy, every request comes from loopback.
+fn is_hidden(app: &App, listener: Listener, path: &str) -> bool {
+    match listener {
+        Listener::Public => {
+            app.settings.hides_metrics && matches!(path, "/metrics" | "/health/cluster")
+        }
+        Listener::Metrics => path != "/metrics" && !path.starts_with("/health/"),
+        _ => false,
+    }
+}
+
+/// Adapts a response to its host: the cluster's URL may have a path, and only a tenant's host may have HTTPS.
+pub(crate) fn adapt(
+    app: &App,
+    host: Option<&Arc<TenantHost>>,
+    endpoint: Option<&Endpoint>,
+    response: &mut Response,
+) {
+    let Some(host) = host else { return app.base_path.add(response) };
+    let has_own_https = !app.https && host.url.starts_with("https://");
+    if has_own_https && endpoint.is_some_and(|endpoint| !endpoint.is_token_check) {
+        secure_cookies(response.headers_mut());
+    }
+}
+
 /// Returns the tenant of a request's host, if it has one.
-pub(super) async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Arc<TenantHost>> {
+async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Arc<TenantHost>> {
     let name = name_in(&head.uri, &head.headers)?;
     let path = head.uri.path();
     let is_address =
@@ -72,28 +177,6 @@ fn host_in<'a>(target: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
 /// Returns the DNS name in the host of a request.
 fn name_in<'a>(target: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
     host_in(target, headers).map(host_of)
-}
-
-/// True if a browser opens an endpoint at a host that must not serve it.
-///
-/// Invariant: with several tenants, only a known host serves pages. The visitor of a released host, or of a proxy that
-/// replaces `Host`, would otherwise enter a password on the page of the default tenant, whose hook can receive it.
-pub(super) fn is_misdirected(
-    app: &App,
-    endpoint: &Endpoint,
-    request: &RequestHead,
-    context: &RequestContext<'_>,
-) -> bool {
-    // The first node has checked a forwarded request, which may have lost its host since.
-    let is_from_client = request.listener == Listener::Public && context.version.is_some();
-    if !is_navigation(endpoint) || endpoint.serves_backends || !is_from_client {
-        return false;
-    }
-    let Ok(runtime) = app.runtime() else { return false };
-    let may_serve = context.host.is_some()
-        || is_at_cluster(app, runtime, request)
-        || Hosts::of(runtime.node()).has_single_tenant();
-    !may_serve || is_replaced(app, request)
 }
 
 /// True if a request has a host of the cluster's configuration, or a loopback name that cannot hide a tenant's domain.
@@ -140,11 +223,7 @@ fn forwarded_names(headers: &HeaderMap) -> impl Iterator<Item = &str> {
 }
 
 /// Names the tenant of the host in a request. The error is for a request that this host does not serve.
-pub(super) fn select(
-    host: &TenantHost,
-    endpoint: Option<&Endpoint>,
-    head: &mut Parts,
-) -> Result<(), Code> {
+fn select(host: &TenantHost, endpoint: Option<&Endpoint>, head: &mut Parts) -> Result<(), Code> {
     let is_other =
         |name: &[u8]| ![host.id.as_str(), &host.slug, ""].map(str::as_bytes).contains(&name);
     let path = head.uri.path();
@@ -170,7 +249,7 @@ pub(super) fn select(
 }
 
 /// Adds `Secure` to the cookies of a response, for a tenant that has HTTPS in a cluster without it.
-pub(super) fn secure_cookies(headers: &mut HeaderMap) {
+fn secure_cookies(headers: &mut HeaderMap) {
     for (_, line) in headers.iter_mut().filter(|(name, _)| **name == SET_COOKIE) {
         if let Ok(secure) = HeaderValue::from_bytes(&[line.as_bytes(), b"; Secure"].concat()) {
             *line = secure;
@@ -179,35 +258,31 @@ pub(super) fn secure_cookies(headers: &mut HeaderMap) {
 }
 
 /// True if a browser opens the endpoint with the cookies of a tenant.
-pub(super) fn is_navigation(endpoint: &Endpoint) -> bool {
+pub(crate) fn is_navigation(endpoint: &Endpoint) -> bool {
     (endpoint.uses_flow_cookie || endpoint.protocol.serves_pages())
         && endpoint.access != Access::Service
         && !endpoint.is_of_console()
         && !endpoint.is_internal
 }
 
-/// Returns the redirect for a navigation whose tenant has another host.
-pub(super) async fn redirect(
+/// Returns the redirect for a navigation to a tenant that has another host.
+pub(crate) async fn redirect_to_own(
     app: &App,
     request: &RequestHead,
-    caller: &Caller,
-    context: &mut RequestContext<'_>,
+    tenant: &TenantRef,
 ) -> Result<Option<Response>, Error> {
-    let Some(tenant) = visited_tenant(app, request, caller, context).await? else {
-        return Ok(None);
-    };
     let cached = tenant.cached().await?;
     let name = name_in(&request.uri, &request.headers).unwrap_or_default();
     let elsewhere =
         cached.urls.own.url.as_ref().filter(|url| !host_of(url).eq_ignore_ascii_case(name));
     let Some((url, target)) = elsewhere.zip(request.uri.path_and_query()) else { return Ok(None) };
-    host_redirect::respond(app, request, &format!("{url}{target}")).map(Some)
+    redirect::respond(app, request, &format!("{url}{target}")).map(Some)
 }
 
 /// Answers every request at a former host of a tenant.
 ///
 /// Invariant: no redirect leads to another tenant. At the cluster's host, its URL must therefore name the tenant.
-pub(super) fn redirect_from_former(
+fn redirect_from_former(
     app: &App,
     former: &TenantHost,
     request: &RequestHead,
@@ -241,31 +316,27 @@ pub(super) fn redirect_from_former(
         pairs.insert(0, format!("{name}={}", former.id));
     }
     let separator = if pairs.is_empty() { "" } else { "?" };
-    host_redirect::respond(app, request, &format!("{base}{path}{separator}{}", pairs.join("&")))
+    redirect::respond(app, request, &format!("{base}{path}{separator}{}", pairs.join("&")))
 }
 
-/// Returns the tenant that the handler of a navigation would use.
-async fn visited_tenant(
-    app: &App,
+/// Looks up the tenant that the query of a navigation names, as its handler would. Returns `None` if the query names none.
+pub(crate) async fn tenant_in_query(
+    runtime: &Runtime,
+    endpoint: &Endpoint,
     request: &RequestHead,
     caller: &Caller,
-    context: &mut RequestContext<'_>,
-) -> Result<Option<TenantRef>, Error> {
+) -> Option<Result<Option<TenantRef>, RequestError>> {
     let query = request.uri.query().filter(|_| !caller.named_tenant).unwrap_or_default();
-    let is_of_api = context.endpoint.is_some_and(|endpoint| endpoint.uses_flow_cookie);
     for (name, value) in url::form_urlencoded::parse(query.as_bytes()) {
         let secret = Secret::given(&value);
         let purpose = IN_QUERY.into_iter().find(|purpose| secret.tenant(*purpose).is_some());
-        let found = match (&*name, purpose, value.parse::<TenantId>()) {
-            ("tenant_id", _, Ok(id)) if is_of_api => app.runtime()?.tenant_by_id(&id).await,
-            ("token" | "state", Some(purpose), _) => {
-                app.runtime()?.issuer(&secret, purpose, None).await
+        return Some(match (&*name, purpose, value.parse::<TenantId>()) {
+            ("tenant_id", _, Ok(id)) if endpoint.uses_flow_cookie => {
+                runtime.tenant_by_id(&id).await
             }
+            ("token" | "state", Some(purpose), _) => runtime.issuer(&secret, purpose, None).await,
             _ => continue,
-        };
-        // The leader of that tenant continues without the default tenant.
-        context.admitted = true;
-        return Ok(found?);
+        });
     }
-    Ok(caller.tenant.clone())
+    None
 }

@@ -6,7 +6,7 @@ use http::{HeaderName, HeaderValue, Method, Version};
 use janua_services::outbound::is_loopback;
 use url::Url;
 
-use super::RequestContext;
+use super::{Incoming, Sender};
 use crate::app::App;
 use crate::error::{Code, Detail, Error};
 use crate::request::request_head::RequestHead;
@@ -16,16 +16,15 @@ pub(crate) const METHODS: &str = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
 
 /// Rejects a head that is too large, has unsupported body framing or has an invalid `Host`.
 /// The first node has already checked the `Host` of a forwarded request.
-pub(crate) fn check(
-    app: &App,
-    request: &RequestHead,
-    context: &RequestContext<'_>,
-) -> Result<(), Error> {
-    check_size(app, request)?;
-    check_framing(request)?;
-    context.version.map_or(Ok(()), |version| check_host(request, version))?;
-    if app.settings.dev_server_token.is_some() && context.host.is_none() {
-        check_host_of_dev_server(app, request)
+pub(super) fn check(request: &Incoming<'_>) -> Result<(), Error> {
+    let Incoming { app, head, sender } = request;
+    check_size(app, head)?;
+    check_framing(head)?;
+    if let Sender::Client { version, .. } = sender {
+        check_host(head, *version)?;
+    }
+    if app.settings.dev_server_token.is_some() && request.host().is_none() {
+        check_host_of_dev_server(app, head)
     } else {
         Ok(())
     }

@@ -2,8 +2,6 @@
 //! page must set itself, and never in cookies. These rules therefore only control which pages can
 //! read responses.
 
-mod tenant_rules;
-
 use http::header::{
     ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
     ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE,
@@ -12,7 +10,6 @@ use http::header::{
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use janua_actors::settings::Settings;
 
-pub(crate) use self::tenant_rules::{add_replica_headers, apply, apply_from_replica};
 use crate::response::output::Response;
 
 /// Headers of the API. A preflight response also allows the announced ones, such as the tracing
@@ -90,7 +87,7 @@ pub(crate) fn allow_origin(response: &mut HeaderMap, origin: &HeaderValue, setti
 }
 
 /// Allows a page of `origin` to read the response, also that of a request with credentials.
-fn allow_credentials(response: &mut HeaderMap, origin: &HeaderValue) {
+pub(crate) fn allow_credentials(response: &mut HeaderMap, origin: &HeaderValue) {
     response.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
     response.insert(ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
 }

@@ -22,24 +22,25 @@ use http::{HeaderMap, HeaderValue, Method};
 use janua_actors::settings::Settings;
 use janua_services::unlisted;
 
-use super::{
-    allow_origin, allow_preflight, allows_an_origin, announces_tenant_header, is_preflight,
+use super::Incoming;
+use super::finish::Findings;
+use crate::app::App;
+use crate::browser::cors::{
+    self, allow_origin, allow_preflight, allows_an_origin, announces_tenant_header, is_preflight,
     remove_preflight_headers,
 };
-use crate::app::App;
 use crate::caller;
-use crate::forwarding::RetryReason;
-use crate::pipeline::RequestContext;
+use crate::error::RetryReason;
 use crate::request::request_head::RequestHead;
 use crate::response::output::Response;
 
 /// Allows a page to read the response if the tenant's rules permit it.
-pub(crate) async fn apply(
-    app: &App,
-    request: &RequestHead,
-    context: &RequestContext<'_>,
+pub(super) async fn apply(
+    incoming: &Incoming<'_>,
+    findings: &Findings,
     response: &mut Response,
 ) -> Result<(), RetryReason> {
+    let Incoming { app, head: request, .. } = incoming;
     let headers = response.headers_mut();
     if apply_open_protocol(app, request, headers) {
         return apply_credentials(app, request, headers).await;
@@ -51,13 +52,13 @@ pub(crate) async fn apply(
             return Ok(());
         }
     };
-    if let Some(None) = context.named.get() {
+    if let Some(None) = findings.named.get() {
         // No tenant has issued the secret in the request. The response is the same for all tenants.
-        super::allow_all_origins(headers);
+        cors::allow_all_origins(headers);
         return Ok(());
     }
     let is_preflight_request = is_preflight(&request.method, &request.headers);
-    let rules = rules(app, request, context).await;
+    let rules = rules(app, request, findings).await;
     match &rules {
         Ok(Some(settings)) => allow_origin(headers, origin, settings),
         Err(_) if !is_preflight_request => {}
@@ -70,7 +71,7 @@ pub(crate) async fn apply(
         return Err(route);
     }
     if !allows_an_origin(headers) {
-        report(app.base_url_at(context.host.as_ref()), request, origin);
+        report(app.base_url_at(incoming.host()), request, origin);
     }
     remove_preflight_headers(headers);
     Ok(())
@@ -82,11 +83,11 @@ async fn apply_credentials(
     request: &RequestHead,
     headers: &mut HeaderMap,
 ) -> Result<(), RetryReason> {
-    let Some(origin) = super::origin(&request.headers) else { return Ok(()) };
+    let Some(origin) = cors::origin(&request.headers) else { return Ok(()) };
     let path = request.uri.path();
     let text = origin.to_str().unwrap_or_default();
     match app.protocols.at(path).allows_credentials(app, path, text).await {
-        Ok(true) => super::allow_credentials(headers, origin),
+        Ok(true) => cors::allow_credentials(headers, origin),
         Ok(false) => {}
         Err(error) => return error.retry_reason().map_or(Ok(()), Err),
     }
@@ -125,7 +126,7 @@ pub(crate) fn add_replica_headers(app: &App, request: &RequestHead, headers: &mu
 fn apply_open_protocol(app: &App, request: &RequestHead, headers: &mut HeaderMap) -> bool {
     let exposed = app.protocols.at(request.uri.path()).exposed_to_all_origins();
     if let Some(exposed) = exposed {
-        super::allow_all_origins(headers);
+        cors::allow_all_origins(headers);
         headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
     }
     exposed.is_some()
@@ -135,16 +136,16 @@ fn apply_open_protocol(app: &App, request: &RequestHead, headers: &mut HeaderMap
 /// allows no other origin.
 fn foreign_origin<'a>(app: &App, request: &'a RequestHead) -> Option<&'a HeaderValue> {
     let protocol = app.protocols.at(request.uri.path());
-    super::origin(&request.headers).filter(|_| protocol.allows_cross_origin())
+    cors::origin(&request.headers).filter(|_| protocol.allows_cross_origin())
 }
 
 async fn rules(
     app: &App,
     request: &RequestHead,
-    context: &RequestContext<'_>,
+    findings: &Findings,
 ) -> Result<Option<Arc<Settings>>, RetryReason> {
-    let named = context.named.get().and_then(Option::as_ref);
-    let tenant = match named.or(context.tenant.as_ref()) {
+    let named = findings.named.get().and_then(Option::as_ref);
+    let tenant = match named.or(findings.tenant.as_ref()) {
         Some(tenant) => Some(tenant.clone()),
         None => caller::named_tenant(app, &request.headers).await?,
     };

@@ -1,0 +1,39 @@
+//! The rate limits among which an endpoint chooses.
+
+use super::Bucket;
+
+/// Rate limit that applies to an endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Limit {
+    /// `auth`: the endpoint checks a credential, sends a mail or issues a challenge.
+    Authentication,
+    /// `sso`: a step of a login through a connection. A whole office signs in from one IP address.
+    SingleSignOn,
+    /// `api`: all other endpoints.
+    Api,
+    /// `api`, for a logout or revocation. Beyond the limit, it is 429 only if it fails for another reason as well.
+    ///
+    /// Invariant: another holder of the credential cannot prevent it. Its writes are bounded by the things that it can
+    /// revoke. A handler calls `Call::require_within_limit` before any other work.
+    Revocation,
+    /// A separate bucket for the clients of a protocol and for secret keys. Other callers count in `api`.
+    Clients(&'static Bucket),
+    /// The bucket of `Clients`, with the rule of `Revocation`.
+    ClientRevocation(&'static Bucket),
+    /// No limit: documents and health checks.
+    Free,
+}
+
+impl Limit {
+    /// Name of the limit in messages between nodes.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Authentication => "auth",
+            Self::SingleSignOn => "sso",
+            Self::Api => "api",
+            Self::Revocation => "revocation",
+            Self::Clients(bucket) | Self::ClientRevocation(bucket) => bucket.name,
+            Self::Free => "free",
+        }
+    }
+}
