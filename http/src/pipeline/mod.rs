@@ -12,6 +12,9 @@
 //! first step that has what it needs: `route` for the head of a request, `access` for the caller and its tenant. A rule
 //! about stored data belongs in the use case or its command instead.
 //!
+//! A token check that this node has answered before comes from the cache. It skips steps 2 to 6, except for the count, so a
+//! new check in `access` does not run for it: the cached answer must depend on the records that the check reads.
+//!
 //! Any step may find that another node leads the shard that it needs. The whole request is then forwarded, and that node
 //! makes its own attempt. Only `Progress` travels with it, so that the request is counted once.
 
@@ -74,7 +77,8 @@ where
     departure::send(&request, arrival, &target, response)
 }
 
-/// Takes a request through its steps on this node, whether a client or another node has sent it.
+/// Takes a request through its steps on this node, whether a client or another node has sent it. The result is an
+/// `Err` only if the request must be forwarded; every other failure is an error response.
 pub(crate) async fn attempt<'a, B: Stream>(
     request: &'a Incoming<'a>,
     body: &mut RequestBody<B>,
@@ -87,6 +91,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
     };
     let app = request.app;
     let endpoint = route.endpoint;
+    // Unlike `progress`, these stay on this node.
     let mut findings = Findings::default();
     let result = {
         let steps = pin!(async {
@@ -96,6 +101,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
                 return count::take_for_answer(app, endpoint, &cached, progress).map(|()| cached);
             }
             let uncached = Box::pin(async {
+                // A failed authentication is counted too, so the next step reports it.
                 let identified = identify::caller(route, body, progress).await;
                 let counted = count::take(identified, body, progress, &mut findings).await?;
                 let authorized = match access::check(counted, progress).await? {
@@ -106,6 +112,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
                 handler::run(ready, body, progress, &mut findings).await
             });
             let (answer, dependencies) = cache::record(app, key, uncached).await?;
+            // Counts only a request whose handler had to find the party that pays.
             count::take_for_answer(app, endpoint, &answer, progress)?;
             cache::store(app, key, &answer, dependencies);
             Ok(answer)

@@ -4,14 +4,16 @@
 //! |---|---|---|
 //! | `route` | `Route` | the endpoint, and that this host serves it |
 //! | `identify` | `Identified` | the caller, or the reason why there is none |
-//! | `count` | `Counted` | that a valid caller is within its rate limit |
+//! | `count` | `Counted` | that the caller is valid, and that no rate limit refuses the request so far |
 //! | `access` | `Authorized` | that the caller may use the endpoint |
 //! | `body` | `Ready` | the input of the handler |
 //! | `handler` | `Answer` | the response |
 //! | `finish` | `Attempt` | the error's format, and the headers for limits and CORS |
 //!
-//! Invariant: each step takes the result of the one before it, and only its own module can create its result. No code can
-//! therefore run a handler without the access check.
+//! `cache` surrounds the steps from `identify` to `handler`.
+//!
+//! Invariant: each step takes the result of the one before it, and only `count` and `access` can create `Counted` and
+//! `Authorized`. A handler's `Call` comes from `Authorized`, so the pipeline cannot run a handler without both checks.
 
 pub mod access;
 pub(crate) mod body;

@@ -10,7 +10,8 @@ pub(crate) struct Progress {
     /// Verified credentials. Another node may lack the records to verify them.
     pub credentials: VerifiedCredentials,
     pub count: Count,
-    /// True if the request has passed the access check, on this or another node.
+    /// True if a node has started the handler, or has found the tenant in the query of a page's URL. The next node then does
+    /// not send the request back for the default tenant.
     pub is_admitted: bool,
 }
 
