@@ -28,6 +28,7 @@ use crate::cluster::moves::routes::Routes;
 use crate::cluster::recovery::require_not_lost;
 use crate::error::{NotLeader, RequestError};
 use crate::replica_reads::scope;
+use crate::request::run::Run;
 
 /// Maximum time for which a read waits for the handover of its tenant, and the interval of its checks.
 const HANDOVER: Duration = Duration::from_secs(2);
@@ -143,7 +144,8 @@ impl ShardHandle {
 
     /// Returns a linearizable view of the records. A node that cannot provide it fails with
     /// `NotLeader`. Reads change nothing, so the request is retried at the leader, which may be
-    /// this node again. A request that this node's replica serves receives the replica's records.
+    /// this node again. A request that this node's replica serves receives the replica's records,
+    /// and so does one that must finish on this node.
     pub async fn read(&self) -> Result<View, RequestError> {
         match self.read_at_once() {
             Some(records) => Ok(records),
@@ -174,13 +176,25 @@ impl ShardHandle {
 
     fn read_with_quorum(&self) -> BoxFuture<'_, Result<View, RequestError>> {
         Box::pin(async move {
-            if self.0.has_lost_quorum() {
-                return Err(self.not_leader());
+            match (self.read_as_leader().await, Run::bound()) {
+                (Err(RequestError::NotLeader(_)), Some(run)) => run.read(self).await,
+                (read, _) => read,
             }
-            let records =
-                self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))?;
-            self.require_no_epoch_change(&records).map(|()| records)
         })
+    }
+
+    /// Returns a linearizable view of the records, or `NotLeader` if this node does not lead the shard.
+    pub(crate) async fn read_as_leader(&self) -> Result<View, RequestError> {
+        if self.0.has_lost_quorum() {
+            return Err(self.not_leader());
+        }
+        let records = self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))?;
+        self.require_no_epoch_change(&records).map(|()| records)
+    }
+
+    /// True if this node has a replica that stays here. It may not have heard of a new leader yet.
+    pub(crate) fn keeps_replica(&self) -> bool {
+        !self.0.is_replica_leaving() && self.0.follow().is_ok()
     }
 
     /// True if this node has a replica that follows another node and keeps up with it.

@@ -11,6 +11,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use janua_actors::error::RequestError;
 use janua_actors::request::administrators::AdministratorCaller;
 use janua_actors::request::context::{ClientIdempotencyKey, Context, Operation};
+use janua_actors::request::run::Run;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, TenantId};
@@ -72,6 +73,8 @@ pub struct Call {
     pub idempotency: Option<ClientIdempotencyKey>,
     /// Cluster-wide unique id of the request, if there are several nodes.
     pub operation: Option<Operation>,
+    /// The run of a request that must take effect once, if there are several nodes.
+    pub(crate) run: Option<Run>,
     /// True if the endpoint accepts impersonated sessions.
     pub(crate) allows_impersonation: bool,
     /// The tenant that the body or the URL names, set when the handler has resolved it. `None` if
@@ -122,6 +125,7 @@ impl Call {
                 || self.caller.api_key.as_ref().is_some_and(|key| key.is_secret()),
             proof_of_work: self.headers.get(PROOF).map(text),
             operation: self.operation,
+            run: self.run.clone(),
             hosted_login: None,
             device_token: None,
             account_proof: AccountProof::default(),

@@ -76,6 +76,7 @@ impl TestServer {
             has_backend_address: false,
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),
+            attempt: None,
             secrets: None,
             command: EncodedCommand::new(&create).unwrap(),
         };

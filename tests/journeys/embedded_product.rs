@@ -93,9 +93,8 @@ async fn a_removal_at_one_copy_refuses_the_next_request_at_each_copy() {
     for number in 1..=3 {
         copies.push(Copy::start(number, &first, None).await);
     }
-    wait::until("the cluster is balanced, and tolerates a failure", async || {
-        let status = copies[0].admin("/cluster").await;
-        (status["balanced"] == true && status["toleratedFailures"] == 1).then_some(())
+    wait::until("the cluster tolerates a failure", async || {
+        (copies[0].admin("/cluster").await["toleratedFailures"] == 1).then_some(())
     })
     .await;
 

@@ -331,12 +331,6 @@ impl Fixture {
         let proxy = format!("outbound.proxy={}", issuer.base());
         let arguments = ["--set", proxy.as_str()];
         join_all(nodes.iter().map(|node| node.restart_with(&arguments))).await;
-        // A change of the leader during a callback would use up the provider's code.
-        wait::until("the leaders are balanced", async || {
-            let status = node.operator(Method::GET, "/admin/cluster", None).await;
-            (status.data()["balanced"] == true).then_some(())
-        })
-        .await;
         for customer in &self.customers {
             customer.expect_single_sign_on(node, &issuer).await;
             customer.expect_signed_saml_request(node).await;

@@ -81,6 +81,8 @@ impl PasswordVerifier for Handlers {
             let policy = tenant.settings().await?.lockout_policy();
             let attempt =
                 tenant.propose(&step, BeginAttempt { counter: counter.into(), policy }).await?;
+            // A call that is not sent withdraws the attempt, which a replay must not do for the call of its predecessor.
+            context.begin_call()?;
             let result = hooks.call(&target, request).await;
             // A timeout or an error may be the hook's reaction to a wrong password.
             let is_failed = result.as_ref().is_ok_and(|result| {

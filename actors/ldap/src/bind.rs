@@ -52,6 +52,7 @@ impl Ldap<'_> {
         let ca = settings.ca_certificate.as_deref();
         let mut client = Client::open(&settings.urls, ca, &directories.networks).await?;
         let attempt = tenant.propose(&step, BeginAttempt { counter, policy }).await?;
+        context.begin_call()?;
         let result = client.bind(dn, password.expose_sent()).await;
         let rejection = match &result {
             Ok(()) if entry.is_disabled => Some(Rejection::AccountSuspended),

@@ -9,6 +9,7 @@ pub mod breaches;
 pub mod clock;
 pub mod counters;
 pub mod dns;
+pub mod effects;
 pub mod entity_tag;
 pub mod fair;
 pub mod geoip;

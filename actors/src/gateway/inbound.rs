@@ -2,7 +2,8 @@
 //!
 //! Invariant: the task of a cancelled call is aborted before the sender's next call starts.
 //! Otherwise a first attempt could undo a later change that followed its retry. For the same
-//! reason, the first message of a new link aborts all calls of the old one.
+//! reason, the first message of a new link aborts all calls of the old one. A request that runs once continues in a
+//! task of its own, and the log refuses its commands after a retry.
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -266,6 +266,19 @@ impl Gateway {
         }
     }
 
+    /// Returns as soon as a peer does not respond, which high load may also cause.
+    pub async fn wait_until_down(&self, peer: u64) {
+        if self.leader_changes().wait_for(|_| !self.0.others.is_up(peer)).await.is_err() {
+            std::future::pending().await
+        }
+    }
+
+    /// Waits for a link to a peer. Returns false if there is none in the time that a new connection takes.
+    pub async fn wait_for_link(&self, peer: u64) -> bool {
+        let mut changes = self.changes();
+        self.arrives_within(peer, LOST, changes.wait_for(|_| self.reaches(peer))).await
+    }
+
     /// Changes when a link opens or closes.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.0.changes.subscribe()

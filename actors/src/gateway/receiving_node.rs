@@ -50,6 +50,11 @@ impl ReceivingNode {
         }
     }
 
+    /// The id of the node that has forwarded the current request. Its connection has proven that.
+    pub fn id() -> Option<u64> {
+        ORIGIN.try_with(|origin| origin.peer).ok()
+    }
+
     /// The node that received the current request, if it is another one.
     fn current() -> Option<Self> {
         ORIGIN.try_with(Self::clone).ok()

@@ -21,7 +21,6 @@ pub(super) struct Request {
     pub(super) command: EncodedCommand,
     pub(super) secrets: Option<Secret>,
     pub(super) permit: Option<Permit>,
-    pub(super) forward_if_not_leader: bool,
     pub(super) on_any_leader: bool,
     pub(super) sender: Option<UserId>,
     pub(super) billing: Billing,
@@ -38,7 +37,6 @@ impl<R: Reply> PreparedCommand<R> {
             command,
             secrets: None,
             permit: None,
-            forward_if_not_leader: false,
             on_any_leader: false,
             sender: None,
             billing: Billing::Limited,
@@ -81,13 +79,6 @@ impl<R: Reply> PreparedCommand<R> {
     /// Attaches a permit, which is released after the proposal.
     pub fn with_permit(mut self, permit: Option<Permit>) -> Self {
         self.0.permit = permit;
-        self
-    }
-
-    /// Marks a command whose content cannot be obtained again, such as the response of a provider.
-    /// If another node leads the shard by now, the command is forwarded.
-    pub fn forward_if_not_leader(mut self) -> Self {
-        self.0.forward_if_not_leader = true;
         self
     }
 

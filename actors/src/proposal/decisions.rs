@@ -8,6 +8,7 @@ use crate::admission::Ticket;
 use crate::error::RequestError;
 use crate::extension::DecisionSource;
 use crate::request::context::Context;
+use crate::request::run::Run;
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 
@@ -19,13 +20,13 @@ impl TenantRef {
     pub(super) async fn write_with_decisions(
         &self,
         context: &Context,
+        run: Option<&Run>,
         proposal: &mut Proposal,
         ticket: Ticket,
     ) -> Result<Outcome, RequestError> {
         let node = &self.0.node;
         loop {
-            let mut outcome =
-                self.mailbox().write(node, Box::new(proposal.clone()), ticket).await?;
+            let mut outcome = self.write_in_run(run, proposal, ticket).await?;
             if outcome.result == Err(Rejection::TenantMoving) {
                 outcome = node.write_until_known(proposal.clone(), ticket).await?;
             }
@@ -39,6 +40,28 @@ impl TenantRef {
             obtained.push((*question, decision));
             proposal.proposed = node.clock.now();
         }
+    }
+
+    /// Passes a proposal to the tenant's actor. If this node no longer leads, a request without effects starts again at the
+    /// leader. Any other sends only this command there.
+    async fn write_in_run(
+        &self,
+        run: Option<&Run>,
+        proposal: &Proposal,
+        ticket: Ticket,
+    ) -> Result<Outcome, RequestError> {
+        let node = &self.0.node;
+        let had_effects = run.is_some_and(Run::has_effects);
+        run.map_or(Ok(()), Run::begin_effect)?;
+        let written = self.mailbox().write(node, Box::new(proposal.clone()), ticket).await;
+        let Some(run) = run else { return written };
+        match written {
+            Err(RequestError::NotLeader(_)) if had_effects => {}
+            Err(RequestError::OutcomeUnknown { .. }) => {}
+            // Any other error means that nothing was proposed.
+            written => return written.inspect_err(|_| run.cancel_effect()),
+        }
+        node.write_until_known(proposal.clone(), ticket).await
     }
 }
 

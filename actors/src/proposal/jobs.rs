@@ -9,6 +9,7 @@ use janua_state::identity::users::Erasure;
 use crate::admission::Ticket;
 use crate::error::RequestError;
 use crate::request::context::Context;
+use crate::request::run::Run;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::TenantRef;
@@ -25,8 +26,12 @@ impl LocalNode {
         // The queue belongs to the shard, and outlasts an erased tenant.
         let command = EncodedCommand::new(&RunJobs(jobs.to_vec()))?;
         let proposal = self.proposal(TenantNumber::CLUSTER, &Context::system(), command);
-        let completed: Vec<bool> =
-            self.write(shard, proposal, Ticket::admitted(payer)).await?.reply()?;
+        let ticket = Ticket::admitted(payer);
+        let outcome = match Run::bound() {
+            Some(_) => self.write_to_leader(shard, &proposal, ticket).await?,
+            None => self.write(shard, proposal, ticket).await?,
+        };
+        let completed: Vec<bool> = outcome.reply()?;
         let erased =
             jobs.iter().zip(completed).filter(|(job, is_done)| *is_done && job.id.is::<Erasure>());
         metrics::counter!("janua_users_forgotten_total").increment(erased.count() as u64);

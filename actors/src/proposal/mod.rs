@@ -1,5 +1,5 @@
-//! Proposals. A request proposes one command, and its outcome is recorded. A retry of the request
-//! receives the recorded outcome and changes nothing.
+//! Proposals. One command decides a request, and its outcome is recorded. A retry of the request
+//! receives the recorded outcome and changes nothing. The request's other commands are its steps.
 //!
 //! Decision: only encoding and decoding are generic. The other steps return boxed futures, so that they compile once.
 
@@ -34,6 +34,7 @@ use crate::admission::{Billing, Ticket};
 use crate::error::RequestError;
 use crate::proposal::recent_traces::DeliveryCause;
 use crate::request::context::Context;
+use crate::request::run::Run;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::{LimitKey, Permit, TenantRef};
@@ -166,6 +167,7 @@ impl TenantRef {
             let records = self.read().await?;
             match idempotency::find(&self.0.view(&records), &idempotency_keys)? {
                 Some(outcome) => {
+                    context.run.iter().for_each(Run::note_recorded_outcome);
                     let key = &self.cached().await?.key;
                     Ok(IdempotencyCheck::Replay(accepted(outcome, &idempotency_keys, key, None)?))
                 }
@@ -202,7 +204,6 @@ impl TenantRef {
     ) -> BoxFuture<'a, Result<AcceptedCommand<Vec<u8>>, RequestError>> {
         Box::pin(async move {
             let Request { command, secrets, permit: _permit, authorization, .. } = prepared;
-            let forward_if_not_leader = prepared.forward_if_not_leader;
             let on_any_leader = prepared.on_any_leader;
             let node = &self.0.node;
             if let Principal::Administrator { id, role, .. } = context.authorization.principal {
@@ -210,13 +211,21 @@ impl TenantRef {
             }
             let mut proposal = node.proposal(self.0.number, context, command);
             proposal.idempotency_keys.clone_from(&first.idempotency_keys);
+            // The run may have to send the command again, which needs a key for its outcome.
+            let run = context.run.clone().or_else(Run::bound);
+            if let Some(run) = &run {
+                proposal.attempt = Some(run.attempt());
+                if first.idempotency_keys.is_empty() {
+                    proposal.idempotency_keys.push(run.next_step(&proposal.command));
+                }
+            }
             proposal.origin.locale = self.0.language_of(&context.languages);
             proposal.proof_of_work = prepared.proof_of_work;
             if let Some(authorization) = authorization {
                 proposal.authorization = *authorization;
             }
             if let (Some(idempotency_key), Some(secrets)) =
-                (first.idempotency_keys.first(), &secrets)
+                (proposal.idempotency_keys.first(), &secrets)
             {
                 let nonce = node.clock.random();
                 let text = secrets.expose().as_bytes();
@@ -229,32 +238,48 @@ impl TenantRef {
                 let reply = node.write_anywhere(proposal).await?.result?;
                 return Ok(AcceptedCommand { reply, secrets });
             }
-            let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
             let billing = prepared.billing;
             let authorization = &proposal.authorization;
             let payer = match prepared.sender {
                 Some(user) => Payer::of_user(self.0.number, user),
                 None => self.payer_of_request(context, authorization),
             };
-            let waits_if_full = billing == Billing::Charged || may_forward;
+            // A client could not repeat the request: a provider accepts its code only once.
+            let waits_if_full =
+                billing == Billing::Charged || run.as_ref().is_some_and(Run::has_effects);
             let ticket =
                 Ticket { payer, billing, needs_effect: context.exceeds_rate_limit, waits_if_full };
-            let outcome = match self.write_with_decisions(context, &mut proposal, ticket).await {
-                Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. })
-                    if may_forward =>
-                {
-                    node.write_anywhere(proposal).await?.result?;
-                    // The node that leads the shard now has the outcome.
-                    return Err(self.shard().not_leader());
+            let outcome = match &run {
+                Some(run) if run.is_replay() => {
+                    self.recorded_outcome(context, run, &proposal).await?
                 }
-                outcome => outcome?,
+                run => {
+                    self.write_with_decisions(context, run.as_ref(), &mut proposal, ticket).await?
+                }
             };
             let cached = if outcome.secrets.is_some() { Some(self.cached().await?) } else { None };
             match cached {
-                Some(cached) => accepted(outcome, &first.idempotency_keys, &cached.key, secrets),
+                Some(cached) => accepted(outcome, &proposal.idempotency_keys, &cached.key, secrets),
                 None => Ok(AcceptedCommand { reply: outcome.result?, secrets }),
             }
         })
+    }
+
+    /// Returns the outcome that an earlier attempt of the request has recorded for a command.
+    async fn recorded_outcome(
+        &self,
+        context: &Context,
+        run: &Run,
+        proposal: &Proposal,
+    ) -> Result<Outcome, RequestError> {
+        let records = self.read().await?;
+        let outcome = idempotency::find(&self.0.view(&records), &proposal.idempotency_keys)?;
+        let outcome = outcome.ok_or(Rejection::RequestRestarted)?;
+        // The outcome of a step says nothing about that of the request.
+        if context.operation.is_some() {
+            run.note_recorded_outcome();
+        }
+        Ok(outcome)
     }
 
     async fn idempotency_keys(
@@ -354,6 +379,7 @@ impl LocalNode {
             has_backend_address: context.has_backend_address,
             authorization: context.authorization.clone(),
             idempotency_keys: Vec::new(),
+            attempt: None,
             secrets: None,
             command,
         }

@@ -120,7 +120,7 @@ impl Queue {
 
 impl LocalNode {
     /// Requests the commit position of a shard with the next message.
-    pub(super) async fn request_read_index(
+    pub(crate) async fn request_read_index(
         self: &Arc<Self>,
         shard: ShardId,
         count: Option<Vec<u8>>,

@@ -12,6 +12,7 @@ use sha2::{Digest, Sha256};
 
 use crate::error::RequestError;
 use crate::mail::PostLoginRedirect;
+use crate::request::run::Run;
 use crate::runtime::SessionCaller;
 
 /// The party that makes a request, its origin, and its identity for retries.
@@ -37,6 +38,8 @@ pub struct Context {
     pub proof_of_work: Option<String>,
     /// Identifies the request within the cluster, if nodes may retry it.
     pub operation: Option<Operation>,
+    /// The run of a request that must take effect once. Each command carries its id, also that of a step.
+    pub run: Option<Run>,
     /// Set for a login on a hosted page.
     pub hosted_login: Option<HostedLogin>,
     /// Hash of the device token that a login has presented. It is not verified.
@@ -57,7 +60,7 @@ pub struct HostedLogin {
 }
 
 /// Cluster-wide id of a request: the receiving node, its current run and a sequence number.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Operation {
     /// The node's id.
     pub node: u64,
@@ -122,11 +125,17 @@ impl Context {
             is_from_server: true,
             proof_of_work: None,
             operation: None,
+            run: None,
             hosted_login: None,
             device_token: None,
             account_proof: AccountProof::default(),
             exceeds_rate_limit: false,
         }
+    }
+
+    /// Counts a call to another system, before it starts. Fails if an earlier attempt of the request may have made it.
+    pub fn begin_call(&self) -> Result<(), RequestError> {
+        self.run.as_ref().map_or(Ok(()), Run::begin_effect)
     }
 
     /// Returns the organization in which the request acts.
@@ -173,8 +182,8 @@ impl Context {
         context
     }
 
-    /// Returns the same request for one step that can be repeated. The outcome of the step is not
-    /// recorded.
+    /// Returns the same request for a command whose outcome is not that of the request. A client that repeats the request
+    /// repeats the step.
     pub fn for_step(&self) -> Self {
         Self { idempotency: None, operation: None, ..self.clone() }
     }

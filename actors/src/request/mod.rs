@@ -6,4 +6,5 @@ pub mod context;
 pub mod organization_selection;
 pub mod payer;
 pub mod pkce;
+pub mod run;
 mod single_sign_on;

@@ -16,6 +16,7 @@ use janua_state::identity::organizations::access;
 use janua_state::identity::sessions::Session;
 
 use crate::request::context::Context;
+use crate::request::run::Run;
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 
@@ -43,13 +44,13 @@ pub fn pass_to_backend() {
     let _ = CURRENT.try_with(|current| current.set((Party::Backend, None)));
 }
 
-/// Starts a task that outlives its request, and still counts for the payer.
+/// Starts a task that outlives its request, and still belongs to its payer and its run.
 pub fn spawn<T: Send + 'static>(
     name: &'static str,
     work: impl Future<Output = T> + Send + 'static,
 ) -> Task<T> {
     let (party, parent) = current();
-    let work = trace::scope(TraceContext::current(), scope(party, parent, work));
+    let work = trace::scope(TraceContext::current(), scope(party, parent, Run::inherit(work)));
     task::named(name).spawn(work).continue_on_drop()
 }
 

@@ -28,6 +28,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::error::RequestError;
 use crate::replica_reads::scope;
 use crate::request::api_keys::tenant_number_of;
+use crate::request::run::Run;
 use crate::runtime::{LocalNode, Runtime};
 use crate::settings::Settings;
 use crate::tenant::{CachedTenant, TenantInner};
@@ -177,10 +178,14 @@ impl LocalNode {
 
 impl Runtime {
     /// Checks that this node has to serve a tenant; the error names the shard otherwise. A node
-    /// without peers serves all tenants, and so does a replica within the scope of its read.
+    /// without peers serves all tenants, and so does a replica within the scope of its read, or for a request that must
+    /// finish on this node.
     pub fn require_leadership(&self, number: TenantNumber) -> Result<(), RequestError> {
         let shard = self.node().shards.of(number);
-        let serves = shard.is_leader() || self.gateway().is_none() || scope::covers(shard.id());
+        let serves = shard.is_leader()
+            || self.gateway().is_none()
+            || scope::covers(shard.id())
+            || Run::bound().is_some_and(|_| shard.keeps_replica());
         if serves { Ok(()) } else { Err(shard.not_leader()) }
     }
 

@@ -48,6 +48,7 @@ use crate::proposal::recent_traces::RecentTraces;
 use crate::replica_reads::ReadBatches;
 use crate::replica_reads::scope::{self, ScopedClock};
 use crate::request::api_keys::KeyUses;
+use crate::request::run::{Run, Runs};
 use crate::routing::RemoteTenants;
 use crate::routing::hosts::HostCache;
 use crate::session::{ActiveSession, SessionActors};
@@ -119,6 +120,7 @@ pub struct LocalNode {
     pub(crate) meters: Meters,
     pub(crate) active_moves: ActiveMoves,
     pub(crate) session_actors: SessionActors,
+    pub(crate) runs: Runs,
     runtime: OnceLock<Weak<Inner>>,
     pub(crate) scans: Scans,
     /// The pool that decodes large bodies of requests.
@@ -283,6 +285,7 @@ impl Runtime {
             meters: Meters::default(),
             active_moves: ActiveMoves::default(),
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
+            runs: Runs::default(),
             runtime: OnceLock::new(),
             scans: Scans::new("scans"),
             large_bodies: Scans::new("large_bodies"),
@@ -324,6 +327,7 @@ impl Runtime {
     /// Completes the requests of other nodes, then stops all actors. Their state can be loaded again.
     pub async fn stop(&self) {
         if let Some(gateway) = self.gateway() {
+            self.0.node.runs.finish().await;
             gateway.finish(self.0.node.extend_limit(FINISH)).await;
             gateway.stop();
         }
@@ -365,6 +369,7 @@ impl Runtime {
         number: TenantNumber,
     ) -> Result<Option<TenantRef>, RequestError> {
         self.require_leadership(number)?;
+        Run::claim(number).await?;
         let known = self.0.tenants.get(&number).map(|found| found.clone());
         let tenant = match known {
             Some(found) => found,

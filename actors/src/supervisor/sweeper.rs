@@ -10,6 +10,7 @@ use futures::FutureExt;
 use futures::future::try_join_all;
 use janua_base::task;
 use janua_base::timestamp::Timestamp;
+use janua_state::frame::attempt::LatestAttempt;
 use janua_state::frame::expiry::RemoveExpired;
 use janua_state::frame::idempotency::RecordedOutcome;
 use janua_state::frame::record::Record;
@@ -73,7 +74,7 @@ impl Sweeper {
         // An operator may have restored an old backup for exactly these events and tenants.
         let is_passive = self.node.is_passive();
         let is_kept = |kind: u16, at: Timestamp| {
-            (kind == RecordedOutcome::KIND && at > settled)
+            ([RecordedOutcome::KIND, LatestAttempt::KIND].contains(&kind) && at > settled)
                 || (is_passive && [RETENTION_KIND, Suspension::KIND].contains(&kind))
         };
         let begun = Instant::now();

@@ -16,6 +16,7 @@ use tokio::sync::oneshot;
 
 use super::{TenantMessage, TenantRef};
 use crate::error::RequestError;
+use crate::request::run::Run;
 
 /// Maximum number of requests of a tenant that wait for its permits.
 const MAX_WAITING: usize = 8192;
@@ -147,11 +148,17 @@ impl TenantRef {
     pub fn enter(&self, key: LimitKey, max: usize) -> BoxFuture<'_, Result<Permit, RequestError>> {
         Box::pin(async move {
             let sender = crate::request::payer::current().0;
-            let permit = self
-                .send(|permit| TenantMessage::RequestPermit { key, max, sender, permit })
-                .await?;
-            // Without a reply, the actor was stopped, and the request had no effect.
-            permit.unwrap_or_else(|| Err(self.shard().not_leader()))
+            loop {
+                let asked = self.mailbox().actor_id();
+                let key = key.clone();
+                let request = |permit| TenantMessage::RequestPermit { key, max, sender, permit };
+                if let Ok(Some(permit)) = self.send(request).await {
+                    return permit;
+                }
+                // The actor was stopped with its term. A request that must finish here waits at a new one.
+                Run::bound().ok_or_else(|| self.shard().not_leader())?;
+                self.mailbox().wait_for_actor(asked).await?;
+            }
         })
     }
 }

@@ -3,6 +3,7 @@
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
+use janua_actors::request::run::Run;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::{AcceptedClients, Tokens, Usage};
 use janua_actors::tenant::TenantRef;
@@ -306,6 +307,7 @@ async fn log_out(
             if let Err(RequestError::Rejected(Rejection::SessionRevoked, _)) = &caller
                 && call.tenant()?.is_repeated(&call.context()).await?
             {
+                call.context().run.inspect(Run::note_recorded_outcome);
                 return Ok(LOGGED_OUT);
             }
             let caller =

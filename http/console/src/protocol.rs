@@ -83,6 +83,7 @@ fn error_page(
             page.frame.t.console.link_ended.as_str(),
         ),
         Code::ResourceNotFound => (t.problem_title.as_str(), t.not_found.as_str()),
+        _ if error.is_outcome_unknown() => (t.problem_title.as_str(), t.outcome_unknown.as_str()),
         Code::ServiceUnavailable => (t.problem_title.as_str(), t.unavailable.as_str()),
         Code::InternalError => (t.problem_title.as_str(), t.broken.as_str()),
         Code::InsufficientPermissions => (t.problem_title.as_str(), t.stale_form.as_str()),

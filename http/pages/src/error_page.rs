@@ -126,6 +126,7 @@ impl ErrorPage {
         };
         let text = match error.code() {
             _ if is_missing => t.not_found.clone(),
+            _ if error.is_outcome_unknown() => t.outcome_unknown.clone(),
             Code::ServiceUnavailable => t.unavailable.clone(),
             Code::InternalError => t.broken.clone(),
             _ if error.is(&Rejection::RestrictedSession) => t.restricted_lead.clone(),

@@ -360,6 +360,12 @@ impl Endpoint {
         self.consumes_token || !self.method.is_safe()
     }
 
+    /// True if a second run of a request could repeat an effect, or see that of the first run. An import continues on its
+    /// node anyway, because its body arrives once.
+    pub(crate) fn runs_once(&self) -> bool {
+        self.changes() && !self.idempotent && !self.is_token_check && !self.takes_lines
+    }
+
     /// True if the endpoint belongs on the separate admin listener, if one is configured.
     pub fn is_administrative(&self) -> bool {
         is_administrative(self.path)

@@ -289,7 +289,7 @@ catalogue! {
     ServiceUnavailable(
         Stale, WidensAccess, AlreadyExists, OutboxFull, TenantMoving, Recovering, VersionNotAgreed,
         NodeTooOld, NodeNameTaken, SessionStillValid, SigningKeyAlreadyRotated,
-        PasswordAlreadyMigrated, LdapRunEnded, UserCodeTaken
+        PasswordAlreadyMigrated, LdapRunEnded, UserCodeTaken, RequestRestarted
     ) = row(S::SERVICE_UNAVAILABLE, "service_unavailable",
         "Temporarily unavailable; try again")
         .sample(Sample::RetryAfter(1));

@@ -59,6 +59,7 @@ struct Parts {
     allow: Option<HeaderValue>,
     limit_status: Option<RateLimitStatus>,
     closes: bool,
+    is_outcome_unknown: bool,
     retry_reason: Option<RetryReason>,
 }
 
@@ -74,8 +75,26 @@ impl Error {
             allow: None,
             limit_status: None,
             closes: false,
+            is_outcome_unknown: false,
             retry_reason: None,
         }))
+    }
+
+    /// Creates the 503 error for a request that may have succeeded.
+    pub(crate) fn outcome_unknown() -> Self {
+        let message = "The outcome of the request is unknown; check it, or try again with the same Idempotency-Key";
+        Self::unavailable(message, Duration::from_secs(1)).with_unknown_outcome()
+    }
+
+    /// Marks the error of a request that may have succeeded.
+    pub(crate) fn with_unknown_outcome(mut self) -> Self {
+        self.0.is_outcome_unknown = true;
+        self
+    }
+
+    /// True if the request may have succeeded despite this error.
+    pub fn is_outcome_unknown(&self) -> bool {
+        self.0.is_outcome_unknown
     }
 
     /// Creates a 400 error with the invalid fields.

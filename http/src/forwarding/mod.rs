@@ -6,8 +6,8 @@
 //!
 //! Decision: an endpoint does not declare its leader. The runtime returns an error for a
 //! tenant with a leader on another node. The caller's authentication or the handler then stops, and
-//! the whole request runs again on the leader. A handler therefore reads everything that it needs
-//! before it writes, and it writes once.
+//! the whole request runs again on the leader. After its first write, a request stays on its node instead
+//! (`steps::once`). That node keeps the response for a short time, in case a connection loses it (`kept`).
 //!
 //! Decision: one hop. A node that receives a forwarded request and does not lead the shard replies
 //! with that fact. The first node follows the leader until the client's deadline.
@@ -17,6 +17,7 @@
 //! identified without any tenant is counted on the node that determined this.
 
 mod codec;
+mod kept;
 mod replica;
 mod worker;
 
@@ -25,9 +26,10 @@ use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{Method, StatusCode};
+use http::Method;
 use janua_actors::error::NotLeader;
-use janua_actors::gateway::CallError;
+use janua_actors::gateway::{CallError, CallReply, Gateway};
+use janua_actors::request::context::Operation;
 use janua_actors::routing::Leader;
 use janua_base::ids::ShardId;
 use janua_base::payer::Party;
@@ -58,6 +60,9 @@ const GRACE_ROUND_TRIPS: u32 = 3;
 /// Period in which an idempotent request is retried. It is shorter than the ten seconds in which a
 /// used refresh token still returns its successor. A retry therefore never looks like token theft.
 const REPEATS_FOR: Duration = Duration::from_secs(8);
+
+/// Period in which a request that runs once may start again. The log remembers its writes for a minute.
+const RESTARTS_FOR: Duration = Duration::from_secs(45);
 
 /// Time that is reserved to return the response.
 const RETURN: Duration = Duration::from_millis(20);
@@ -155,31 +160,37 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             }
         }
         let mut retry = Retry::local(reason);
-        let mut outcome_unknown = false;
         let mut pause = Duration::ZERO;
         let answered = loop {
             if let RetryReason::OutcomeUnknown(_) = retry.reason {
                 if !self.can_retry() {
-                    break Err(unknown());
+                    break Err(Error::outcome_unknown());
                 }
                 if self.idempotent() {
                     self.deadline = self.deadline.min(self.started + REPEATS_FOR);
                 }
-                outcome_unknown = true;
+                self.progress.start_next_attempt();
+            }
+            let outcome_unknown = self.progress.attempt > 0;
+            if outcome_unknown && self.runs_once() {
+                self.deadline = self.deadline.min(self.started + RESTARTS_FOR);
+            }
+            // Attempts with the same number could not end each other.
+            if self.progress.attempt == u8::MAX {
+                break Err(Error::outcome_unknown());
             }
             if !self.body.is_whole() {
-                break Err(unknown());
+                break Err(Error::outcome_unknown());
             }
             match self.retry(&retry, pause).await {
                 Ok(response) => break Ok(response),
                 Err(AttemptError::Retry(next)) => retry = next,
-                Err(_) if outcome_unknown && self.changes() => break Err(unknown()),
+                Err(_) if outcome_unknown && self.changes() => break Err(Error::outcome_unknown()),
                 Err(AttemptError::Failed(error)) => break Err(error),
             }
             metrics::counter!("janua_forwarding_retries_total").increment(1);
             pause = (pause * 2).clamp(PAUSES.0, PAUSES.1);
         };
-        let answered = answered.and_then(|response| self.check_outcome(outcome_unknown, response));
         let response = answered.unwrap_or_else(|error| {
             let mut response = self.error_response(error);
             finish::add_headers(self.request, &self.progress, &mut response);
@@ -252,9 +263,11 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             None => Ok(Bytes::new()),
         };
         let fault = body.as_ref().err().copied();
-        let head = codec::request(&self.request.head, &self.progress, has_replica, fault);
+        let reply_id = gateway.operation().filter(|_| self.runs_once());
+        let head = codec::request(&self.request.head, &self.progress, has_replica, reply_id, fault);
         let body = body.unwrap_or_default();
-        let left = self.deadline.saturating_duration_since(Instant::now()).saturating_sub(RETURN);
+        let deadline = self.deadline;
+        let left = deadline.saturating_duration_since(Instant::now()).saturating_sub(RETURN);
         tracing::debug!(
             request_id = self.request.head.request_id.to_str().unwrap_or_default(),
             %shard,
@@ -272,13 +285,22 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
                     let mut body = OutgoingBody(self.body, settings);
                     gateway.forward_chunks(peer, head, &mut body, left).await
                 } else {
-                    gateway.forward(peer, head, body, left).await
+                    match (gateway.forward(peer, head, body, left).await, reply_id) {
+                        (Err(CallError::Unknown), Some(id)) => {
+                            fetch_again(gateway, peer, id, deadline).await
+                        }
+                        (replied, _) => replied,
+                    }
                 }
             }) => replied,
             // A streamed body cannot be sent again, and the code that reads it writes to the new
             // leader.
             () = async {
                 runtime.node().wait_for_new_leader(shard, peer, term).await;
+                // A former leader finishes the request, as long as it lives.
+                if reply_id.is_some() {
+                    gateway.wait_until_down(peer).await;
+                }
                 sleep(GRACE + gateway.round_trip(peer) * GRACE_ROUND_TRIPS).await;
             }, if !lines => Err(CallError::Unknown),
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),
@@ -296,6 +318,7 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             Ok(Some(Reply::OutcomeUnknown(shard))) => {
                 retry(RetryReason::OutcomeUnknown(shard), None)
             }
+            Ok(Some(Reply::NotKept)) => retry(RetryReason::OutcomeUnknown(shard), None),
             Ok(None) => {
                 tracing::warn!(node = gateway.name_of(peer), "a node could not read a request");
                 Err(leaderless().into())
@@ -338,26 +361,32 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
         self.target.endpoint.is_some_and(|endpoint| endpoint.idempotent)
     }
 
-    /// Checks the response to a request that may already have been executed. An error such as 404
-    /// may then result from the first execution, so the outcome stays unknown.
-    fn check_outcome(&self, outcome_unknown: bool, response: Response) -> Result<Response, Error> {
-        let gone = matches!(
-            response.status(),
-            StatusCode::UNAUTHORIZED
-                | StatusCode::NOT_FOUND
-                | StatusCode::GONE
-                | StatusCode::PRECONDITION_FAILED
-        );
-        if outcome_unknown && gone && self.changes() { Err(unknown()) } else { Ok(response) }
+    fn runs_once(&self) -> bool {
+        self.target.endpoint.is_some_and(Endpoint::runs_once)
+    }
+}
+
+/// Fetches the reply that a broken connection has lost. Any failure leaves the outcome of the request unknown.
+async fn fetch_again(
+    gateway: &Gateway,
+    peer: u64,
+    reply_id: Operation,
+    deadline: Instant,
+) -> Result<CallReply, CallError> {
+    loop {
+        sleep(PAUSES.1).await;
+        let is_linked = timeout_at(deadline, gateway.wait_for_link(peer)).await == Ok(true);
+        let left = deadline.saturating_duration_since(Instant::now());
+        if !is_linked || left.is_zero() {
+            return Err(CallError::Unknown);
+        }
+        if let Ok(reply) = gateway.forward(peer, codec::fetch(reply_id), Bytes::new(), left).await {
+            return Ok(reply);
+        }
     }
 }
 
 fn leaderless() -> Error {
     let message = "Temporarily unavailable; try again";
-    Error::unavailable(message, Duration::from_secs(1))
-}
-
-fn unknown() -> Error {
-    let message = "The outcome of the request is unknown; check it, or try again with the same Idempotency-Key";
     Error::unavailable(message, Duration::from_secs(1))
 }

@@ -7,11 +7,14 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use http_body_util::{BodyExt, Full};
-use janua_actors::gateway::{Chunk, Chunks, ReplyContent, RequestHandler};
+use janua_actors::gateway::{Chunk, Chunks, ReceivingNode, ReplyContent, RequestHandler};
+use janua_actors::request::context::Operation;
+use janua_base::task;
 use janua_services::trace::TraceContext;
 use tokio::time::Instant;
 
 use super::codec::{self, NotLeaderReply};
+use super::kept::KeptResponses;
 use crate::app::App;
 use crate::error::RetryReason;
 use crate::pipeline;
@@ -25,12 +28,15 @@ use crate::streams::event_stream;
 use crate::telemetry::request_span::RequestSpan;
 
 /// Handler of requests from other nodes.
-pub(crate) struct ForwardedRequestHandler(Weak<App>);
+pub(crate) struct ForwardedRequestHandler {
+    app: Weak<App>,
+    kept: KeptResponses,
+}
 
 impl ForwardedRequestHandler {
     /// Creates the handler. It does not keep the application alive.
     pub fn of(app: &Arc<App>) -> Self {
-        Self(Arc::downgrade(app))
+        Self { app: Arc::downgrade(app), kept: KeptResponses::default() }
     }
 }
 
@@ -41,8 +47,12 @@ impl RequestHandler for ForwardedRequestHandler {
         chunks: Option<Chunks>,
         within: Duration,
     ) -> BoxFuture<'static, ReplyContent> {
-        let app = self.0.upgrade();
+        let app = self.app.upgrade();
+        let kept = self.kept.clone();
         Box::pin(async move {
+            if let Some(id) = codec::read_fetch(&request) {
+                return fetch(&kept, id).await;
+            }
             let deadline = Instant::now() + within;
             // An empty reply stands for a node that is stopping and for a request that cannot be
             // decoded. The sender handles both cases.
@@ -52,18 +62,37 @@ impl RequestHandler for ForwardedRequestHandler {
             let (Some(app), Some(request)) = (app, request) else {
                 return ReplyContent::Whole(Bytes::new(), Bytes::new());
             };
-            answer(&app, request, chunks, deadline).await
+            let Some(slot) = request.reply_id.and_then(|id| kept.reserve(id)) else {
+                return answer(&app, request, chunks, deadline).await;
+            };
+            // The end of the connection cancels this call, but the request continues in a task of its own.
+            let work = ReceivingNode::inherit(Box::pin(async move {
+                let reply = answer(&app, request, chunks, deadline).await;
+                if let ReplyContent::Whole(head, body) = &reply {
+                    slot.fill((head.clone(), body.clone()));
+                }
+                reply
+            }));
+            let running = task::named("forwarded request").spawn(work).continue_on_drop();
+            running.await.unwrap_or_else(|_| ReplyContent::Whole(codec::not_kept(), Bytes::new()))
         })
     }
 
     fn read_index(&self, message: Bytes) -> BoxFuture<'static, Option<Vec<u8>>> {
-        let app = self.0.upgrade();
+        let app = self.app.upgrade();
         Box::pin(async move {
             let app = app?;
             let runtime = app.runtime().ok()?;
             runtime.answer_read_index(&message, |count| app.limits.judge(count)).await
         })
     }
+}
+
+/// Returns a kept reply, but only to the node that has forwarded its request.
+async fn fetch(kept: &KeptResponses, id: Operation) -> ReplyContent {
+    let reply = if ReceivingNode::id() == Some(id.node) { kept.fetch(id).await } else { None };
+    let (head, body) = reply.unwrap_or_else(|| (codec::not_kept(), Bytes::new()));
+    ReplyContent::Whole(head, body)
 }
 
 async fn answer(

@@ -16,7 +16,8 @@
 //! new check in `access` does not run for it: the cached answer must depend on the records that the check reads.
 //!
 //! Any step may find that another node leads the shard that it needs. The whole request is then forwarded, and that node
-//! makes its own attempt. Only `Progress` travels with it, so that the request is counted once.
+//! makes its own attempt. Only `Progress` travels with it, so that the request is counted once. After its
+//! first write, a request stays on its node (`once`).
 
 mod arrival;
 mod departure;
@@ -31,6 +32,7 @@ use bytes::Bytes;
 use futures::FutureExt;
 use http::Request;
 use hyper::body::Body;
+use janua_actors::request::run::Run;
 use janua_base::task::panic_text;
 use janua_services::trace::{self, TraceContext};
 use tokio::time::Instant;
@@ -43,7 +45,7 @@ use crate::response::output::Response;
 use crate::steps::access::Decision;
 use crate::steps::finish::{Attempt, Findings};
 use crate::steps::{Answer, Incoming, Progress};
-use crate::steps::{access, body, cache, count, finish, handler, identify, route};
+use crate::steps::{access, body, cache, count, finish, handler, identify, once, route};
 use crate::telemetry::observe::InFlightGuard;
 
 /// Returns the response to a request from `peer` on a listener.
@@ -93,7 +95,8 @@ pub(crate) async fn attempt<'a, B: Stream>(
     let endpoint = route.endpoint;
     // Unlike `progress`, these stay on this node.
     let mut findings = Findings::default();
-    let result = {
+    let run = once::run_of(&route, progress);
+    let mut result = {
         let steps = pin!(async {
             // A repeated token check is answered from the cache, and only counted.
             let key = cache::key_of(&route, body).await;
@@ -117,19 +120,27 @@ pub(crate) async fn attempt<'a, B: Stream>(
             cache::store(app, key, &answer, dependencies);
             Ok(answer)
         });
-        guard(request, deadline, steps).await
+        guard(request, run.as_ref(), deadline, steps).await
     };
+    if let Some(run) = &run {
+        result = once::check(run, result, progress);
+    }
     finish::respond(request, Some(endpoint), result, progress, findings).await
 }
 
-/// Runs the steps within the trace of their request, and converts a timeout or a panic into an error.
+/// Runs the steps within the trace and the run of their request, and converts a timeout or a panic into an error.
 ///
 /// The caller pins the steps, because each wrapper here would otherwise contain a copy of their large future.
 async fn guard(
     request: &Incoming<'_>,
+    run: Option<&Run>,
     deadline: Instant,
     steps: impl Future<Output = Result<Answer, Error>> + Unpin,
 ) -> Result<Answer, Error> {
+    let steps = match run {
+        Some(run) => Box::pin(run.execute(deadline, steps)).left_future(),
+        None => steps.right_future(),
+    };
     let traced = trace::scope(TraceContext::of(&request.head.headers), steps);
     match tokio::time::timeout_at(deadline, AssertUnwindSafe(traced).catch_unwind()).await {
         Ok(Ok(result)) => result,

@@ -30,7 +30,7 @@ use crate::telemetry::observe::InFlightGuard;
 use admission::Admission;
 use connection::Spawner;
 pub use mount::{BoxedBody, Mount};
-pub use opening::{open, open_to_nodes};
+pub use opening::{forwarded_requests, open, open_to_nodes};
 use tls::Certificate;
 
 /// Pause after a failed accept, for example when the process has no free file descriptors. An immediate retry would

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use janua_actors::gateway::RequestHandler;
 use janua_actors::runtime::Runtime;
 
 use crate::app::App;
@@ -21,6 +22,11 @@ pub fn open_to_nodes(app: &Arc<App>, runtime: Runtime) {
     let gateway = runtime.gateway().cloned();
     app.set_runtime(runtime);
     if let Some(gateway) = gateway {
-        gateway.serve(Arc::new(ForwardedRequestHandler::of(app)));
+        gateway.serve(forwarded_requests(app));
     }
+}
+
+/// Creates the handler for the requests that other nodes forward. It keeps their responses for a short time.
+pub fn forwarded_requests(app: &Arc<App>) -> Arc<dyn RequestHandler> {
+    Arc::new(ForwardedRequestHandler::of(app))
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use http::{HeaderMap, HeaderName, Method};
 use janua_actors::request::administrators::AdministratorCaller;
+use janua_actors::request::run::Run;
 use janua_base::dependencies;
 use janua_base::ids::OrganizationId;
 use janua_state::frame::administrator::Role;
@@ -77,7 +78,7 @@ pub(crate) async fn check<'a>(
 
     let selected = select_organization(endpoint.access, head, *client, parameters, caller).await;
     let may_be_repeated = endpoint.protocol.allows_retry_without_permission()
-        && (progress.is_admitted || idempotency::is_given(&head.headers));
+        && (progress.is_admitted || progress.attempt > 0 || idempotency::is_given(&head.headers));
     let (organization, refusal) = match selected {
         Ok(organization) => (organization, None),
         Err(error) if error.retry_reason().is_none() && may_be_repeated => {
@@ -111,6 +112,7 @@ impl<'a> Authorized<'a> {
             listener: head.listener,
             idempotency: idempotency::of(head, endpoint, &caller, body)?,
             operation: head.operation.filter(|_| !endpoint.idempotent),
+            run: Run::current(),
             authorization: self.authorization,
             is_foreign: route.is_foreign(),
             is_from_backend: caller.is_server() && client == head.client,

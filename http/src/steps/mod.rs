@@ -10,7 +10,7 @@
 //! | `handler` | `Answer` | the response |
 //! | `finish` | `Attempt` | the error's format, and the headers for limits and CORS |
 //!
-//! `cache` surrounds the steps from `identify` to `handler`.
+//! `cache` and `once` surround the steps from `identify` to `handler`.
 //!
 //! Invariant: each step takes the result of the one before it, and only `count` and `access` can create `Counted` and
 //! `Authorized`. A handler's `Call` comes from `Authorized`, so the pipeline cannot run a handler without both checks.
@@ -26,6 +26,7 @@ pub(crate) mod handler;
 mod head_checks;
 pub(crate) mod idempotency;
 pub(crate) mod identify;
+pub(crate) mod once;
 mod progress;
 pub(crate) mod route;
 

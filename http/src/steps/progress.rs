@@ -13,6 +13,8 @@ pub(crate) struct Progress {
     /// True if a node has started the handler, or has found the tenant in the query of a page's URL. The next node then does
     /// not send the request back for the default tenant.
     pub is_admitted: bool,
+    /// The number of earlier attempts that may have had an effect.
+    pub attempt: u8,
 }
 
 /// The state of a request in the rate limits.
@@ -50,5 +52,11 @@ impl Progress {
             self.count = other.count;
         }
         self.is_admitted |= other.is_admitted;
+        self.attempt = self.attempt.max(other.attempt);
+    }
+
+    /// Records that the current attempt has ended without a response, and may have had an effect.
+    pub fn start_next_attempt(&mut self) {
+        self.attempt = self.attempt.saturating_add(1);
     }
 }

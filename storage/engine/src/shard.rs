@@ -286,7 +286,7 @@ impl Shard {
         }
     }
 
-    fn is_replica_leaving(&self) -> bool {
+    pub fn is_replica_leaving(&self) -> bool {
         !self.is_leader() && !*self.placed_here.borrow()
     }
 

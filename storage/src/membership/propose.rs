@@ -106,6 +106,7 @@ impl Inner {
             has_backend_address: false,
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),
+            attempt: None,
             secrets: None,
             command,
         }

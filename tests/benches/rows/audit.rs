@@ -130,6 +130,7 @@ fn export() -> String {
             has_backend_address: false,
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),
+            attempt: None,
             secrets: None,
             command: command.expect("a command"),
         };

@@ -139,8 +139,7 @@ impl UpstreamLogins<'_> {
                 }
                 Purpose::Link { user, session, cookie } => {
                     Ok(PreparedCommand::new(&LinkIdentity { account, tokens })?
-                        .in_session(user, session, cookie)
-                        .forward_if_not_leader())
+                        .in_session(user, session, cookie))
                 }
                 Purpose::Test => Err(Rejection::InvalidToken.into()),
             }
@@ -206,7 +205,7 @@ impl UpstreamLogins<'_> {
             let record = async {
                 let test = self.test_login(context, claimed, response).await?;
                 has_passed = test.login.is_ok();
-                Ok(PreparedCommand::new(&test)?.forward_if_not_leader())
+                PreparedCommand::new(&test)
             };
             self.tenant.propose_with(context, record).await?;
             return Ok(Outcome::Tested { has_passed });
@@ -230,12 +229,11 @@ impl UpstreamLogins<'_> {
                 Purpose::Link { user, session, cookie } if known => {
                     PreparedCommand::new(&LinkIdentity { account, tokens })?
                         .in_session(user, session, cookie)
-                        .forward_if_not_leader()
                 }
                 Purpose::Link { user, session, cookie } => {
                     let offer =
                         PreparedCommand::new(&OfferLink { account, tokens, code: code.hash() })?;
-                    offer.in_session(user, session, cookie).forward_if_not_leader()
+                    offer.in_session(user, session, cookie)
                 }
                 Purpose::Test => return Err(Rejection::InvalidToken.into()),
             };

@@ -86,7 +86,7 @@ impl UpstreamLogins<'_> {
         next: NextStep,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
         let complete = CompleteProviderLogin { tokens, ..self.login_command(account, next).await? };
-        Ok(PreparedCommand::new(&complete)?.forward_if_not_leader())
+        PreparedCommand::new(&complete)
     }
 
     /// Creates the command of such a login, with the rules of the tenant.

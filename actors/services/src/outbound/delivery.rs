@@ -140,6 +140,8 @@ impl DeliveryClient {
         };
         let no_response =
             |error| OutboundError::NoResponse(host, route.network.reason(&error, reach));
+        crate::effects::begin_call()
+            .map_err(|_| forbidden("was already called for this request"))?;
         let mut response = trace::execute(client, post).await.map_err(no_response)?;
         let mut body = Vec::new();
         // The status decides. An incomplete body is no failure.

@@ -131,6 +131,10 @@ impl Outbound {
         // calls are too rare to benefit from reuse.
         let client = network.client(trust.unwrap_or(&self.trust), reach);
         let client = client.timeout(RESPONSE).build().map_err(no_response)?;
+        if !request.method().is_safe() {
+            crate::effects::begin_call()
+                .map_err(|_| forbidden("was already called for this request"))?;
+        }
         let mut response = trace::execute(&client, request).await.map_err(no_response)?;
         let mut answer = oauth2::http::Response::new(Vec::new());
         *answer.status_mut() = response.status();

@@ -88,6 +88,8 @@ impl Connections {
         Box::pin(async move {
             let message = compose(mail).map_err(SmtpError::Permanent)?;
             let transport = self.transport().await?;
+            let repeated = |_| SmtpError::Temporary("this request has already sent a mail".into());
+            crate::effects::begin_call().map_err(repeated)?;
             match result(mail, self.with_timeout(transport.send(message)).await?) {
                 // A server that rejects the greeting or the login rejects an empty session, too.
                 Err(SmtpError::Permanent(text) | SmtpError::SenderRejected(text))

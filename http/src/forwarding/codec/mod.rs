@@ -24,7 +24,10 @@ use crate::response::output::Response;
 use crate::steps::{Count, Progress};
 
 /// Version of this format. A node rejects requests in another version.
-const VERSION: u8 = 1;
+const VERSION: u8 = 2;
+
+/// First byte of a message that fetches a kept response, in place of the version.
+const FETCH: u8 = 0x80 | VERSION;
 
 /// Headers that concern only the client's connection, or that the format encodes separately.
 const LEFT_OUT: [HeaderName; 8] = [
@@ -45,6 +48,8 @@ pub(crate) struct Request {
     pub progress: Progress,
     /// True if the sending node has a replica of the shard, and can therefore serve event streams itself.
     pub sender_has_replica: bool,
+    /// The id under which the sender may fetch the reply again.
+    pub reply_id: Option<Operation>,
 }
 
 /// Reply of a node that does not lead the shard that the request needs.
@@ -60,6 +65,8 @@ pub(super) enum Reply {
     Answer(Response),
     NotLeader(NotLeaderReply),
     OutcomeUnknown(ShardId),
+    /// The node has no reply with the id of a fetch.
+    NotKept,
 }
 
 const HAS_TOKEN: u8 = 1;
@@ -73,6 +80,7 @@ pub(super) fn request(
     head: &RequestHead,
     progress: &Progress,
     has_replica: bool,
+    reply_id: Option<Operation>,
     fault: Option<BodyError>,
 ) -> Bytes {
     let mut out = Vec::with_capacity(1536);
@@ -93,10 +101,8 @@ pub(super) fn request(
         IpAddr::V6(address) => short(&mut out, &address.octets()),
     }
     short(&mut out, head.request_id.as_bytes());
-    let operation = head.operation.unwrap_or_default();
-    out.put_u64(operation.node);
-    out.put_u64(operation.incarnation);
-    out.put_u64(operation.number);
+    write_operation(&mut out, head.operation);
+    write_operation(&mut out, reply_id);
     write_progress(&mut out, progress);
     out.put_u8(u8::from(has_replica));
     write_headers(&mut out, &head.headers, |name| LEFT_OUT.contains(name));
@@ -124,18 +130,32 @@ pub(super) fn read_request(mut from: Bytes, buckets: &[&'static str]) -> Option<
         _ => IpAddr::from(<[u8; 16]>::try_from(&client[..]).ok()?),
     };
     let request_id = HeaderValue::from_maybe_shared(read_short(&mut from)?).ok()?;
-    let operation = Operation {
-        node: from.try_get_u64().ok()?,
-        incarnation: from.try_get_u64().ok()?,
-        number: from.try_get_u64().ok()?,
-    };
+    let given = |id: Operation| (id != Operation::default()).then_some(id);
+    let operation = given(read_operation(&mut from)?);
+    let reply_id = given(read_operation(&mut from)?);
     let progress = read_progress(&mut from, buckets)?;
     let sender_has_replica = from.try_get_u8().ok()? != 0;
     let headers = read_headers(&mut from)?.into();
-    let operation = (operation != Operation::default()).then_some(operation);
     let head = RequestHead { listener, method, uri, headers, client, request_id, operation };
     let body = fault.map_or(Ok(from), Err);
-    Some(Request { head, body, progress, sender_has_replica })
+    Some(Request { head, body, progress, sender_has_replica, reply_id })
+}
+
+/// Encodes the message that fetches a reply again.
+pub(super) fn fetch(reply_id: Operation) -> Bytes {
+    let mut out = vec![FETCH];
+    write_operation(&mut out, Some(reply_id));
+    out.into()
+}
+
+/// Returns the id in a message that fetches a reply, and `None` for any other message.
+pub(super) fn read_fetch(from: &Bytes) -> Option<Operation> {
+    (*from.first()? == FETCH).then(|| read_operation(&mut from.slice(1..)))?
+}
+
+/// Encodes the reply to a fetch that has found nothing.
+pub(super) fn not_kept() -> Bytes {
+    Bytes::from_static(&[4])
 }
 
 /// Encodes a response without its body, which follows at once or in chunks.
@@ -187,11 +207,30 @@ pub(super) fn reply(
             Some(Reply::NotLeader(NotLeaderReply { shard, hint, progress }))
         }
         2 => Some(Reply::OutcomeUnknown(ShardId(from.try_get_u16().ok()?))),
+        4 => Some(Reply::NotKept),
         _ => None,
     }
 }
 
-fn write_progress(out: &mut Vec<u8>, &Progress { credentials, count, is_admitted }: &Progress) {
+/// Writes an id, or zeros for none.
+fn write_operation(out: &mut Vec<u8>, operation: Option<Operation>) {
+    let Operation { node, incarnation, number } = operation.unwrap_or_default();
+    out.put_u64(node);
+    out.put_u64(incarnation);
+    out.put_u64(number);
+}
+
+fn read_operation(from: &mut Bytes) -> Option<Operation> {
+    Some(Operation {
+        node: from.try_get_u64().ok()?,
+        incarnation: from.try_get_u64().ok()?,
+        number: from.try_get_u64().ok()?,
+    })
+}
+
+fn write_progress(out: &mut Vec<u8>, progress: &Progress) {
+    let &Progress { credentials, count, is_admitted, attempt } = progress;
+    out.put_u8(attempt);
     let limit_status = match count {
         Count::Taken(status) => Some(status),
         Count::Pending | Count::Unlimited | Count::Probe => None,
@@ -220,6 +259,7 @@ fn write_progress(out: &mut Vec<u8>, &Progress { credentials, count, is_admitted
 }
 
 fn read_progress(from: &mut Bytes, buckets: &[&'static str]) -> Option<Progress> {
+    let attempt = from.try_get_u8().ok()?;
     let flags = from.try_get_u8().ok()?;
     let has = |flag: u8| flags & flag != 0;
     let token = if has(HAS_TOKEN) { Some(read_token(from)?) } else { None };
@@ -229,6 +269,7 @@ fn read_progress(from: &mut Bytes, buckets: &[&'static str]) -> Option<Progress>
         credentials: VerifiedCredentials { token, operator: has(IS_OPERATOR) },
         count: if has(IS_COUNTED) { Count::after(limit_status) } else { Count::Pending },
         is_admitted: has(IS_ADMITTED),
+        attempt,
     })
 }
 

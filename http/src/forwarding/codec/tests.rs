@@ -38,11 +38,13 @@ const BUCKETS: &[&str] = &["auth", "api"];
 
 fn progress() -> Progress {
     let credentials = VerifiedCredentials { token: Some(token()), operator: true };
-    Progress { credentials, count: Count::Taken(SHOWN), is_admitted: true }
+    Progress { credentials, count: Count::Taken(SHOWN), is_admitted: true, attempt: 2 }
 }
 
+const REPLY_ID: Operation = Operation { node: 3, incarnation: 4, number: 6 };
+
 fn sent(head: &RequestHead, progress: &Progress, fault: Option<BodyError>, body: &[u8]) -> Bytes {
-    [&request(head, progress, false, fault)[..], body].concat().into()
+    [&request(head, progress, false, Some(REPLY_ID), fault)[..], body].concat().into()
 }
 
 fn not_leader() -> NotLeaderReply {
@@ -58,6 +60,7 @@ fn a_request_is_forwarded_without_its_connection_headers() {
     assert_eq!(read.head.client, expected.client);
     assert_eq!(read.head.request_id, expected.request_id);
     assert_eq!(read.head.operation, expected.operation);
+    assert_eq!((read.reply_id, read.progress.attempt), (Some(REPLY_ID), 2));
     assert_eq!(read.body, Ok(Bytes::from_static(b"{}")));
     assert_eq!(read.progress.credentials, progress().credentials);
     assert_eq!((read.progress.count, read.progress.is_admitted), (Count::Taken(SHOWN), true));
@@ -113,7 +116,7 @@ fn each_kind_of_reply_is_decoded_as_itself() {
 }
 
 fn sample_requests() -> Vec<Vec<u8>> {
-    let mut samples = vec![request(&head(), &progress(), false, None)];
+    let mut samples = vec![request(&head(), &progress(), false, None, None), fetch(REPLY_ID)];
     // The flags occur in different combinations, so two flags cannot swap their bits.
     let credentials = VerifiedCredentials { token: None, operator: true };
     for (listener, progress) in [
@@ -125,14 +128,14 @@ fn sample_requests() -> Vec<Vec<u8>> {
     ] {
         let head = RequestHead { listener, client: [192, 0, 2, 1].into(), ..head() };
         let has_replica = listener == Listener::Bootstrap;
-        samples.push(request(&head, &progress, has_replica, None));
+        samples.push(request(&head, &progress, has_replica, None, None));
     }
     for fault in (0..=u8::MAX).filter_map(BodyError::from_code) {
         let body = format!("{fault:?}");
         samples.push(sent(&head(), &Progress::default(), Some(fault), body.as_bytes()));
     }
     let embedded = RequestHead { listener: Listener::Embedded, ..head() };
-    samples.push(request(&embedded, &Progress::default(), false, None));
+    samples.push(request(&embedded, &Progress::default(), false, None, None));
     samples.into_iter().map(Vec::from).collect()
 }
 
@@ -144,6 +147,7 @@ fn sample_replies() -> Vec<Vec<u8>> {
         answer(&head, true).into(),
         reply_not_leader(&not_leader()).into(),
         outcome_unknown(ShardId(3)).into(),
+        not_kept().into(),
     ]
 }
 

@@ -10,7 +10,7 @@ use crate::features::{
 };
 use crate::frame::capability::Capability;
 use crate::frame::{
-    expiry, idempotency, job, limits, one_time_token, outbox, proof_of_work, subject_index,
+    attempt, expiry, idempotency, job, limits, one_time_token, outbox, proof_of_work, subject_index,
 };
 use crate::identity::{
     api_keys, applications, audit, authorship, configuration, device_tokens, email_verification,
@@ -35,6 +35,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &space::CAPABILITY,
     &job::CAPABILITY,
     &idempotency::CAPABILITY,
+    &attempt::CAPABILITY,
     &limits::CAPABILITY,
     &magic_links::CAPABILITY,
     &one_time_token::CAPABILITY,

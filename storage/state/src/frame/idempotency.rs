@@ -39,7 +39,7 @@ pub enum Retention {
 }
 
 impl Retention {
-    const fn duration(self) -> Duration {
+    pub(crate) const fn duration(self) -> Duration {
         match self {
             Self::Client => Duration::from_secs(24 * 3600),
             Self::Node => Duration::from_secs(60),

@@ -3,6 +3,7 @@
 pub mod acting_party;
 pub mod added_settings;
 pub mod administrator;
+pub mod attempt;
 pub mod authorization;
 pub mod capability;
 pub mod command;

@@ -36,6 +36,7 @@ const BOOKKEEPING: &[(u16, &str)] = &[
     (287, "digests of an import"),
     (288, "digests of an import"),
     (315, "failure of a dependency"),
+    (504, "latest attempt of a request"),
 ];
 
 /// Commands that need no event.

@@ -27,6 +27,7 @@ pub use values::*;
 
 use crate::composition::state_machine::apply;
 use crate::features::password_login;
+use crate::frame::attempt::Attempt;
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::capability::Capability;
 use crate::frame::command::{
@@ -80,6 +81,8 @@ pub struct World {
     pub disk: SpaceState,
     pub decisions: Decisions,
     pub idempotency_keys: Vec<IdempotencyKey>,
+    /// The attempt of a request to which the next commands belong.
+    pub attempt: Option<Attempt>,
     /// The kinds of records of an extension whose changes need no event.
     pub bookkeeping: &'static [u16],
     /// The commands of an extension that need no event, each with the reason.
@@ -105,6 +108,7 @@ impl World {
             disk: SpaceState::Normal,
             decisions: Decisions::default(),
             idempotency_keys: Vec::new(),
+            attempt: None,
             bookkeeping: &[],
             silent: &[],
             successors: BTreeMap::new(),
@@ -148,6 +152,7 @@ impl World {
             has_backend_address: false,
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),
+            attempt: self.attempt,
             secrets: (!self.idempotency_keys.is_empty()).then(|| encrypted(b"secrets")),
             command,
         }

@@ -58,6 +58,7 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
         has_backend_address,
         authorization,
         idempotency_keys,
+        attempt,
         disk,
         proof_of_work,
         decisions,
@@ -84,6 +85,11 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
     }
     if !context.principal.ignores_suspension() && context.contains::<Suspension>(())? {
         return Ok(Outcome::new(Err(Rejection::TenantSuspended)));
+    }
+    if let Some(attempt) = attempt
+        && attempt.is_superseded(&context)?
+    {
+        return Ok(Outcome::new(Err(Rejection::RequestRestarted)));
     }
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
@@ -126,6 +132,9 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
     })?;
     context.tenant = tenant;
     idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
+    if let Some(attempt) = attempt.filter(|_| !matches!(result, CommandResult::Rejected(_))) {
+        attempt.record_write(&mut context)?;
+    }
     context.report_changed_keys(residence)?;
     Ok(Outcome::new(result.into_result()))
 }
@@ -141,8 +150,8 @@ pub fn outcome_without_effect(
     }
     let mut transaction = Transaction::new(records);
     version::raise(&mut transaction, proposal.command.since)?;
-    let outcome =
-        apply(&mut transaction, Proposal { idempotency_keys: Vec::new(), ..proposal.clone() })?;
+    let unrecorded = Proposal { idempotency_keys: Vec::new(), attempt: None, ..proposal.clone() };
+    let outcome = apply(&mut transaction, unrecorded)?;
     for (key, value) in transaction.finish().writes {
         if key != ShardTime::key() && records.get(&key)?.as_deref() != value.as_deref() {
             return Ok(None);

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 pub use self::class::Class;
 pub use self::rejection::Rejection;
+use crate::frame::attempt::Attempt;
 use crate::frame::authorization::Authorization;
 use crate::frame::context::ApplyContext;
 use crate::frame::decision::Decisions;
@@ -140,6 +141,8 @@ pub struct Proposal {
     pub authorization: Authorization,
     /// The keys under which the outcome is recorded, so that a repeated request changes nothing.
     pub idempotency_keys: Vec<IdempotencyKey>,
+    /// The attempt of the request to which the command belongs, if another node may start that request again.
+    pub attempt: Option<Attempt>,
     /// The secrets that the response will contain, encrypted with the tenant's key. They are recorded with the
     /// outcome.
     pub secrets: Option<Encrypted>,

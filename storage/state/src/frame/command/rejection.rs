@@ -289,6 +289,8 @@ pub enum Rejection {
     SamlCertificateActive,
     /// The tenant has the maximum number of SAML certificates.
     TooManySamlCertificates,
+    /// Another attempt of the request has written, or has claimed it.
+    RequestRestarted,
 }
 
 impl Rejection {

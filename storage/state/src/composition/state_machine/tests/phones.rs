@@ -81,6 +81,7 @@ impl World {
             has_backend_address: false,
             authorization: request.principal.into(),
             idempotency_keys: Vec::new(),
+            attempt: None,
             secrets: None,
             command: request.command,
         };

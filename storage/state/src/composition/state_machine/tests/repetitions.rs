@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::features::accounts::Update;
+use crate::frame::attempt::{Attempt, ClaimRequest, LatestAttempt};
 use crate::frame::idempotency::{OutcomeOfUser, RecordedOutcome, Retention};
 use crate::identity::users::{Changes, DeleteOwnAccount, Erasure, FormerAddress};
 
@@ -135,4 +136,52 @@ fn the_outcome_of_another_request_with_the_same_key_remains() {
     let second = world.with_key(key(1), register(2));
     assert_eq!(world.send(delete(1)), Ok(()));
     assert_eq!(world.with_key(key(1), register(2)).result, second.result);
+}
+
+impl World {
+    /// Applies a command as part of an attempt of one request.
+    fn in_attempt(&mut self, number: u8, request: Request) -> Outcome {
+        self.attempt = Some(attempt(number));
+        let outcome = self.outcome(TENANT, request);
+        self.attempt = None;
+        outcome
+    }
+
+    fn claim(&mut self, number: u8) -> Result<bool, Rejection> {
+        self.propose_for(TENANT, ClaimRequest(attempt(number)))
+    }
+}
+
+fn attempt(number: u8) -> Attempt {
+    Attempt { request: [7; 32], number }
+}
+
+#[test]
+fn a_claim_refuses_the_late_commands_of_earlier_attempts() {
+    let mut world = World::with_tenant();
+    assert_eq!(world.claim(1), Ok(false));
+    assert_eq!(world.in_attempt(0, register(9)).result, Err(Rejection::RequestRestarted));
+    assert!(world.in_attempt(1, register(9)).result.is_ok());
+    assert_eq!(world.claim(2), Ok(true));
+    assert_eq!(world.claim(1), Err(Rejection::RequestRestarted));
+}
+
+#[test]
+fn a_claim_finds_a_write_with_or_without_a_recorded_outcome() {
+    let operation = IdempotencyKey { retention: Retention::Node, ..key(7) };
+    for (keys, records) in [(vec![operation], 0), (Vec::new(), 1)] {
+        let mut world = World::with_tenant();
+        world.idempotency_keys = keys;
+        assert!(world.in_attempt(0, register(9)).result.is_ok());
+        world.idempotency_keys.clear();
+        assert_eq!(world.count::<LatestAttempt>(), records);
+        assert_eq!(world.claim(1), Ok(true));
+    }
+}
+
+#[test]
+fn a_rejected_command_lets_its_request_start_again() {
+    let mut world = World::with_tenant();
+    assert!(world.in_attempt(0, delete(9)).result.is_err());
+    assert_eq!(world.claim(1), Ok(false));
 }

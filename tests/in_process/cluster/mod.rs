@@ -1,6 +1,8 @@
 //! Tests of a cluster in one process. Each node has storage, actors and the HTTP layer. Requests
 //! run while leadership moves and while a node starts.
 
+mod once;
+
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::future::ready;
@@ -26,6 +28,7 @@ use janua_base::version::NEWEST;
 use janua_engine::link::ProcessInfo;
 use janua_engine::{ClusterListener, Components, Shards};
 use janua_http::app::{App, Listener as Entrance, Services};
+use janua_http::capability::Capability;
 use janua_http::limits::rate::Rate;
 use janua_http::pipeline;
 use janua_http::settings::Settings;
@@ -53,6 +56,7 @@ struct Member {
     shards: Arc<Shards>,
     runtime: Runtime,
     address: String,
+    faults: Arc<once::Faults>,
     _directory: TempDir,
 }
 
@@ -96,13 +100,17 @@ impl Member {
         let runtime = runtime.await.unwrap();
         let mut settings = Settings { node_name: format!("node-{id}"), ..Settings::default() };
         (settings.rates.authentication, settings.rates.api) = (Rate::OFF, Rate::OFF);
-        let app = App::new(settings, Services { clock, ..services() }, janua::endpoints()).unwrap();
-        Self { app, shards, runtime, address, _directory: directory }
+        let mut capabilities = janua::endpoints();
+        capabilities.push(Capability::new(once::endpoints()));
+        let app = App::new(settings, Services { clock, ..services() }, capabilities).unwrap();
+        let faults = once::Faults::of(&app);
+        Self { app, shards, runtime, address, faults, _directory: directory }
     }
 
     async fn open(&self, nodes: &watch::Sender<Option<Arc<Vec<Node>>>>) {
         let links = MemberLinks::of(&self.shards, nodes.subscribe()).unwrap();
         self.runtime.connect(links).await.unwrap();
+        self.runtime.gateway().unwrap().serve(self.faults.clone());
         janua_http::server::open(&self.app, self.runtime.clone());
     }
 }
@@ -200,7 +208,7 @@ struct Traffic {
 }
 
 impl Traffic {
-    /// Starts a client that registers, logs in, reads, writes and refreshes, on each node in turn.
+    /// Starts a client that registers, logs in, reads, writes, refreshes and logs out, on each node in turn.
     fn client(&self, apps: Vec<Arc<App>>, name: &str) -> JoinHandle<()> {
         let email = format!("{name}@example.com");
         Handle::current().spawn(use_every_node(apps, email, self.clone()))
@@ -234,6 +242,9 @@ async fn use_every_node(apps: Vec<Arc<App>>, email: String, traffic: Traffic) {
         expect(200, send(next(), change, r#"{"firstName":"Ada"}"#).await);
         let refresh = json!({ "refreshToken": session["session"]["refreshToken"] });
         expect(200, post(next(), "/auth/refresh", refresh).await);
+        // A second run of a logout would find no session.
+        let logout = bearing(Request::post("/auth/logout"), &token(&session));
+        expect(200, send(next(), logout, "").await);
     }
 }
 

@@ -1,0 +1,246 @@
+//! The run of a request that changes something, on one node of a cluster. See decision 42.
+//!
+//! Invariant: a run that has had an effect finishes on its node, also if that node no longer leads. Its reads then use the
+//! replica, and its commands go to the new leader. A second run would see the effects of the first, and answer "This
+//! invitation has ended" to the person who has just accepted it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_engine::View;
+use janua_services::effects::Effects;
+use janua_state::frame::attempt::{Attempt, ClaimRequest};
+use janua_state::frame::command::{EncodedCommand, Rejection};
+use janua_state::frame::idempotency::{IdempotencyKey, Retention};
+use parking_lot::Mutex;
+use sha2::{Digest, Sha256};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::context::{Context, Operation};
+use crate::error::RequestError;
+use crate::routing::Leader;
+use crate::runtime::LocalNode;
+use crate::shard::ShardHandle;
+
+/// Time for which a read waits for a leader, and the pause between its attempts.
+const READ_TIMEOUT: Duration = Duration::from_secs(15);
+const PAUSE: Duration = Duration::from_millis(5);
+
+tokio::task_local! {
+    static CURRENT: Run;
+}
+
+/// One attempt of a request on this node. Clones refer to the same run.
+#[derive(Clone)]
+pub struct Run(Arc<State>);
+
+struct State {
+    node: Arc<LocalNode>,
+    attempt: Attempt,
+    effects: Effects,
+    /// True if the run has received the recorded outcome of its request.
+    has_recorded_outcome: AtomicBool,
+    /// The number of steps so far, by the hash of their command.
+    steps: Mutex<HashMap<[u8; 32], u32>>,
+    /// The tenants in which a later attempt has claimed the request.
+    claimed: Mutex<BTreeSet<TenantNumber>>,
+    /// The shards that the run has read at this node's replica.
+    replicas: Mutex<BTreeSet<ShardId>>,
+}
+
+impl fmt::Debug for Run {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_tuple("Run").field(&self.0.attempt).finish()
+    }
+}
+
+/// The runs of a node, for which its stop waits.
+#[derive(Default)]
+pub(crate) struct Runs(watch::Sender<ActiveRuns>);
+
+#[derive(Default)]
+struct ActiveRuns {
+    count: usize,
+    last_deadline: Option<Instant>,
+}
+
+impl Runs {
+    /// Returns when the present runs have ended. Later ones do not extend the wait: a node without a successor still
+    /// receives requests.
+    pub async fn finish(&self) {
+        let mut runs = self.0.subscribe();
+        let Some(deadline) = runs.borrow().last_deadline else { return };
+        drop(timeout_at(deadline, runs.wait_for(|runs| runs.count == 0)).await);
+    }
+}
+
+/// Counts a run for the node's stop, until it is dropped.
+struct Running<'a>(&'a Runs);
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.0.0.send_modify(|runs| runs.count -= 1);
+    }
+}
+
+impl Run {
+    /// Creates the run of an attempt. The first attempt of a request has the number 0.
+    pub fn new(node: Arc<LocalNode>, operation: Operation, number: u8) -> Self {
+        Self(Arc::new(State {
+            node,
+            attempt: Attempt { request: operation.key(), number },
+            effects: Effects::default(),
+            has_recorded_outcome: AtomicBool::new(false),
+            steps: Mutex::default(),
+            claimed: Mutex::default(),
+            replicas: Mutex::default(),
+        }))
+    }
+
+    /// Does the work of the request. A node that stops waits for it until `deadline`.
+    pub async fn execute<T>(&self, deadline: Instant, work: impl Future<Output = T>) -> T {
+        let node = &self.0.node;
+        node.runs.0.send_modify(|runs| {
+            runs.count += 1;
+            runs.last_deadline = runs.last_deadline.max(Some(deadline));
+        });
+        let _running = Running(&node.runs);
+        let result = self.scope(work).await;
+        // A replica may be ahead of its leader, and a later read there must not return older records.
+        let replicas = std::mem::take(&mut *self.0.replicas.lock());
+        for shard in replicas {
+            node.request_read_index(shard, None).await;
+        }
+        result
+    }
+
+    fn scope<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
+        CURRENT.scope(self.clone(), self.0.effects.scope(work))
+    }
+
+    /// Passes the current run to work in another task.
+    pub(crate) fn inherit<F: Future>(work: F) -> impl Future<Output = F::Output> {
+        let run = Self::current();
+        async move {
+            let work = Box::pin(work);
+            match run {
+                Some(run) => run.scope(work).await,
+                None => work.await,
+            }
+        }
+    }
+
+    /// The run of the request that this task processes.
+    pub fn current() -> Option<Self> {
+        CURRENT.try_with(Self::clone).ok()
+    }
+
+    /// The current run, if it must finish on this node.
+    pub(crate) fn bound() -> Option<Self> {
+        Self::current().filter(Self::has_effects)
+    }
+
+    /// True if the run may have written, or has called another system.
+    pub fn has_effects(&self) -> bool {
+        self.0.effects.exist()
+    }
+
+    /// True if an earlier attempt has written. This one then only looks for the recorded outcome.
+    pub fn is_replay(&self) -> bool {
+        self.0.effects.are_refused()
+    }
+
+    /// True if the run has received the recorded outcome of its request.
+    pub fn has_recorded_outcome(&self) -> bool {
+        self.0.has_recorded_outcome.load(Ordering::Acquire)
+    }
+
+    /// Marks the response as that of the recorded outcome.
+    pub fn note_recorded_outcome(&self) {
+        self.0.has_recorded_outcome.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn attempt(&self) -> Attempt {
+        self.0.attempt
+    }
+
+    /// Counts a write or a call to another system, before it starts. A replay may have none.
+    pub(crate) fn begin_effect(&self) -> Result<(), RequestError> {
+        self.0.effects.begin().map_err(|_| Rejection::RequestRestarted.into())
+    }
+
+    /// Takes back [`Self::begin_effect`], for a command that was certainly not proposed.
+    pub(crate) fn cancel_effect(&self) {
+        self.0.effects.cancel();
+    }
+
+    /// Returns the key for the outcome of the next step. The step can then be sent again, and a replay finds it.
+    ///
+    /// Invariant: the key covers the content of the command. A replay that generates another code would otherwise
+    /// receive the outcome for the first code, and return one that was never stored.
+    pub(crate) fn next_step(&self, command: &EncodedCommand) -> IdempotencyKey {
+        let step = Sha256::new_with_prefix(self.0.attempt.request)
+            .chain_update(Sha256::digest(&command.content))
+            .chain_update(command.name.as_bytes());
+        let mut steps = self.0.steps.lock();
+        let count = steps.entry(step.clone().finalize().into()).or_default();
+        *count += 1;
+        let digest = step.chain_update(count.to_be_bytes());
+        IdempotencyKey {
+            digest: digest.finalize().into(),
+            request: [0; 32],
+            retention: Retention::Node,
+        }
+    }
+
+    /// Claims the current request in a tenant, if an earlier attempt may have written there. The caller reads the tenant
+    /// only afterwards.
+    pub(crate) async fn claim(tenant: TenantNumber) -> Result<(), RequestError> {
+        let is_due =
+            |run: &Self| run.0.attempt.number > 0 && !run.0.claimed.lock().contains(&tenant);
+        match Self::current().filter(is_due) {
+            // Boxed to keep the futures of all requests small.
+            Some(run) => Box::pin(run.propose_claim(tenant)).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn propose_claim(&self, tenant: TenantNumber) -> Result<(), RequestError> {
+        let claim = ClaimRequest(self.0.attempt);
+        match self.0.node.propose_anywhere(tenant, &Context::system(), &claim).await {
+            Ok(true) => self.0.effects.refuse(),
+            // The caller finds out that the tenant does not exist.
+            Ok(false) | Err(RequestError::Rejected(Rejection::NotFound, _)) => {}
+            Err(error) => return Err(error),
+        }
+        self.0.claimed.lock().insert(tenant);
+        Ok(())
+    }
+
+    /// Returns a linearizable view of a shard, whichever node leads it. Fails with `NotLeader` if this node has no replica.
+    pub(crate) async fn read(&self, shard: &ShardHandle) -> Result<View, RequestError> {
+        let node = &self.0.node;
+        let deadline = Instant::now() + READ_TIMEOUT;
+        let mut contacted = BTreeSet::new();
+        while Instant::now() < deadline {
+            let records = match node.find_leader_before(deadline, shard, &mut contacted).await? {
+                Leader::Local => shard.read_as_leader().await.ok(),
+                Leader::Remote { .. } if !shard.keeps_replica() => break,
+                Leader::Remote { .. } => {
+                    self.0.replicas.lock().insert(shard.id());
+                    node.read_at_commit_position(shard).await
+                }
+            };
+            if let Some(records) = records {
+                return Ok(records);
+            }
+            sleep(PAUSE).await;
+        }
+        Err(shard.not_leader())
+    }
+}
