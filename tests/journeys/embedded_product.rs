@@ -171,11 +171,11 @@ async fn a_removal_at_one_copy_refuses_the_next_request_at_each_copy() {
 }
 
 #[test]
-fn the_example_has_at_most_210_lines_and_no_http_client() {
+fn the_example_has_at_most_200_lines_and_no_http_client() {
     let example = workspace().join(EXAMPLE);
     let files = fs::read_dir(example.join("src")).unwrap().map(|file| file.unwrap().path());
     let lines: usize = files.map(|file| fs::read_to_string(file).unwrap().lines().count()).sum();
-    assert!(lines <= 210, "{lines} lines");
+    assert!(lines <= 200, "{lines} lines");
     let manifest = fs::read_to_string(example.join("Cargo.toml")).unwrap();
     assert!(["reqwest", "hyper", "ureq"].iter().all(|client| !manifest.contains(client)));
 }

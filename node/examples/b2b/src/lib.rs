@@ -19,10 +19,10 @@ pub fn janua() -> janua::Builder {
 }
 
 pub fn router(janua: &Node, projects: Projects) -> Router {
-    let style = ([("content-type", "text/css")], include_str!("../templates/style.css"));
+    let home = async |session: Option<Session>| session.map(|_| Redirect::to("/projects")).ok_or(Page::Welcome);
     Router::new()
         .route("/", get(home).layer(janua.allow_anonymous()))
-        .route("/style.css", get(style))
+        .route("/style.css", get(([("content-type", "text/css")], include_str!("../templates/style.css"))))
         .route("/projects", get(list_projects).layer(janua.require("projects:view")))
         .route("/projects", post(create_project).layer(janua.require("projects:create")))
         .route("/members", get(list_members).layer(janua.require("members:read").and("roles:read")))
@@ -89,10 +89,6 @@ fn organization<'a>(session: &'a Session, form: Option<&Fields>) -> Result<&'a S
     session.organization.as_ref().filter(is_shown).ok_or_else(changed)
 }
 
-async fn home(session: Option<Session>) -> Response {
-    session.map_or_else(|| Page::Welcome.into_response(), |_| Redirect::to("/projects").into_response())
-}
-
 async fn api(caller: Caller) -> impl IntoResponse {
     ([("content-type", "application/json")], json!({ "id": caller.organization_id() }).to_string())
 }
@@ -103,16 +99,12 @@ async fn list_projects(State(all): State<Projects>, session: Session) -> Result<
     Ok(Page::Projects { session: &session, organization, projects }.into_response())
 }
 
-async fn create_project(
-    State(all): State<Projects>,
-    session: Session,
-    Form(form): Form<Fields>,
-) -> Result<Redirect, Problem> {
+async fn create_project(all: State<Projects>, session: Session, form: Form<Fields>) -> Result<Redirect, Problem> {
     let organization = organization(&session, Some(&form))?;
     if !(1..=80).contains(&form.name.trim().chars().count()) {
         return Err(Problem(StatusCode::BAD_REQUEST, "A name has 1 to 80 characters.".into()));
     }
-    let project = Project { name: form.name, lead: Some(session.user.clone()) };
+    let project = Project { name: form.0.name, lead: Some(session.user.clone()) };
     all.with(&organization.id, |projects| projects.push(project));
     Ok(Redirect::to("/projects"))
 }
