@@ -63,11 +63,20 @@ repeat_failed_tests() {
   done
 }
 
+# Prints the first errors in the output of the failed tests, for readers who see only the end of the run.
+print_reasons() {
+  cat "$logs"/part:* | awk '
+    /^ *[A-Z+-]+( [A-Z0-9]+)? \[.*\] / { left = $1 ~ /^(PASS|SLOW|LEAK)$/ ? 0 : 5 }
+    left && (follows || /panicked at|Error[ :]|^ *(not ok|✖|error:)/) { sub(/^ +/, ""); print "  " substr($0, 1, 200); left-- }
+    { follows = /panicked at/ }' | head -n 15 || true
+}
+
 # Fails if a test has failed.
 print_summary() {
   cat "$logs"/part:* | grep -E '^ *Summary \[' | sed -E 's/, [0-9]+ skipped//' || true
   cat "$logs/notes"
   sed 's/^/FAILED: /' "$logs/failed"
+  print_reasons
   echo "$(awk '{ sum += $1 } END { print sum + 0 }' "$logs/passed") passed, $(wc -l <"$logs/failed") failed"
   [ ! -s "$logs/failed" ]
 }

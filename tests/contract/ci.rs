@@ -20,6 +20,7 @@ step() {
   [ "${failing[*]}" != crash ] || return 101
   echo "     Summary [   1.000s] 10 tests run: $((10 - ${#failing[@]})) passed, 20 skipped"
   for test in "${failing[@]}"; do echo "     TIMEOUT [   0.500s] ( 7/10) janua-tests::api $test"; done
+  [ "${#failing[@]}" = 0 ] || printf '    thread panicked at a.rs:7:\n    the reason\n'
   [ "${#failing[@]}" = 0 ] || return 100
 }
 eval "timed_$(declare -f run_part)"
@@ -54,7 +55,7 @@ fn up_to_three_flaky_tests_are_named_and_do_not_fail_the_run() {
 fn a_test_that_does_not_pass_alone_fails_the_run() {
     let (is_green, summary) = run("a::flaky b::broken", 0);
     assert!(!is_green && summary.contains("FAILED: janua-tests::api b::broken"), "{summary}");
-    assert!(summary.ends_with("29 passed, 1 failed\n"), "{summary}");
+    assert!(summary.ends_with("the reason\n29 passed, 1 failed\n"), "{summary}");
 }
 
 #[test]

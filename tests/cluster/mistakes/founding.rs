@@ -5,7 +5,6 @@ use std::fs;
 use futures::future::join_all;
 use janua_tests::cluster::{Cluster, OPERATOR_TOKEN, SECRET, Status, free_address};
 use janua_tests::command::{Backup, Janua};
-use janua_tests::process::Lines;
 use janua_tests::{Node, Setup, wait};
 
 use super::refusal;
@@ -94,18 +93,13 @@ async fn nodes_with_one_configuration_wait_until_one_creates_the_cluster() {
             .with("node.name", format!("node-{number}"))
             .with("bootstrap.operator_token", OPERATOR_TOKEN)
     };
-    let setups = [setup(1), setup(2), setup(3)];
-    let directories: Vec<_> = setups.iter().map(Setup::data_dir).collect();
-    let creates = async {
-        let watched = setup(1).with("cluster.listen", free_address()).with("node.name", "node-4");
-        let watched = watched.run_with(&[], Lines::default());
-        watched.log.wait_for("janua cluster init").await;
-        drop(watched);
-        let init = Janua::command(["cluster", "init", "--json", "--data-dir"]).and(&directories[1]);
-        init.run().await.expect_success().event("clusterInit")
-    };
-    let nodes = join_all(setups.map(Setup::start));
-    let (nodes, created) = tokio::join!(nodes, creates);
+    let nodes = [1, 2, 3].map(|number| setup(number).start_unobserved());
+    for node in &nodes {
+        node.log.wait_for("janua cluster init").await;
+    }
+    let init = Janua::command(["cluster", "init", "--json", "--data-dir"]).and(nodes[1].data_dir());
+    let created = init.run().await.expect_success().event("clusterInit");
+    join_all(nodes.iter().map(Node::wait_until_ready)).await;
     assert_eq!(created["created"], true);
     let alice = nodes[0].register("alice").await;
     alice.session.at(&nodes[2]).wait_until_accepted().await;

@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import test, { after, afterEach } from 'node:test';
 import { promisify } from 'node:util';
@@ -22,6 +24,8 @@ after(() => browser.close());
 const visitor = await Visitor.signIn(browser, node);
 const { page, dialog } = visitor;
 const port = await freePort();
+// The example starts only after its build. Another test could take its port meanwhile.
+const reservation = createServer().listen(port, '127.0.0.1').unref();
 const application = `http://localhost:${port}`;
 afterEach(() => assert.deepEqual(visitor.errors.splice(0), []));
 
@@ -44,7 +48,8 @@ async function startNext(variables) {
   const options = { cwd, env: { PATH: process.env.PATH, PORT: port, NEXT_TELEMETRY_DISABLED: '1' } };
   const command = (name) => ['-c', `${variables}\nexec node '${NEXT}' ${name}`];
   await promisify(execFile)('sh', command('build'), options);
-  server = spawn('sh', command('start'), { ...options, stdio: 'ignore' });
+  await once(reservation.close(), 'close');
+  server = spawn('sh', command('start'), { ...options, stdio: ['ignore', 'ignore', 'inherit'] });
   server.unref();
   await until('the example runs', () => fetch(application));
 }
