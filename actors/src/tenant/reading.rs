@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::payer::Payer;
+use janua_base::records::with_cache_allowance;
 use janua_services::fair::{Pool, Threads};
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;
@@ -22,6 +23,9 @@ const MAX_WAITING: usize = 256;
 
 /// Maximum time that a scan waits for others to end.
 const MAX_WAIT: Duration = Duration::from_secs(5);
+
+/// Maximum number of records that one scan adds to the cache. A page of a list needs fewer, so it is fast the next time.
+const CACHE_ALLOWANCE: usize = 1000;
 
 /// A pool for scans.
 pub struct Scans {
@@ -63,7 +67,7 @@ impl TenantRef {
         payer: Payer,
         read: impl FnOnce() -> Result<T, RequestError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        self.0.node.scans.run(payer, read).await?
+        self.0.node.scans.run(payer, move || with_cache_allowance(CACHE_ALLOWANCE, read)).await?
     }
 }
 

@@ -2,6 +2,7 @@
 //! and a `BTreeMap` in tests. Values are payloads in the format of `codec`; the tree adds
 //! checksums.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -23,6 +24,34 @@ pub trait Records: Send + Sync {
         after: Option<&[u8]>,
         visit: Visit<'_>,
     ) -> Result<(), StorageError>;
+}
+
+thread_local! {
+    /// The number of records that the running read may still add to the cache; `None` for any number.
+    static CACHE_ALLOWANCE: Cell<Option<usize>> = const { Cell::new(None) };
+}
+
+/// Runs a read that adds at most `records` records to the cache. It still finds those that are cached.
+///
+/// A search reads many records once. Without a limit, they would take the memory of the records that logins need.
+pub fn with_cache_allowance<T>(records: usize, read: impl FnOnce() -> T) -> T {
+    /// The allowance of an enclosing read, which is restored after a panic too.
+    struct Outer(Option<usize>);
+    impl Drop for Outer {
+        fn drop(&mut self) {
+            CACHE_ALLOWANCE.set(self.0);
+        }
+    }
+
+    let _outer = Outer(CACHE_ALLOWANCE.replace(Some(records)));
+    read()
+}
+
+/// Counts a record that the running read wants to add to the cache. Returns false if its allowance is used up.
+pub fn take_cache_allowance() -> bool {
+    let left = CACHE_ALLOWANCE.get();
+    CACHE_ALLOWANCE.set(left.map(|left| left.saturating_sub(1)));
+    left != Some(0)
 }
 
 impl Records for BTreeMap<Vec<u8>, Vec<u8>> {

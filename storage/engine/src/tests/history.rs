@@ -1,6 +1,7 @@
 //! Events and their indexes, which are seldom read again.
 
 use janua_base::ids::ShardId;
+use janua_base::records::with_cache_allowance;
 
 use super::tree::{at, everything};
 use super::*;
@@ -38,6 +39,25 @@ fn events_and_their_indexes_stay_out_of_the_cache() {
             assert_eq!(tree.is_cached(&key), is_cached, "{kind}");
         }
     }
+}
+
+#[test]
+fn a_long_read_adds_only_its_allowance_to_the_cache() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let store = store(dir.path());
+    let tree = store.fresh(ShardId(0)).expect("a tree");
+    let keys = Vec::from_iter((0..10).map(|number| format!("users/{number}").into_bytes()));
+    commit(&tree, &Writes::from_iter(keys.iter().map(|key| (key.clone(), Some(vec![7])))));
+    let read_all = || {
+        for key in &keys {
+            assert_eq!(tree.get(key).expect("a read"), Some(vec![7]));
+        }
+    };
+    let cached = || keys.iter().filter(|key| tree.is_cached(key)).count();
+    with_cache_allowance(3, read_all);
+    assert_eq!(cached(), 3);
+    read_all();
+    assert_eq!(cached(), 10);
 }
 
 /// The record after all events, which each of them changes.

@@ -3,7 +3,7 @@
 use std::ops::{Bound, ControlFlow};
 
 use janua_base::error::StorageError;
-use janua_base::records::{Records, Visit};
+use janua_base::records::{Records, Visit, take_cache_allowance};
 
 use super::Tree;
 use super::pending::Write;
@@ -88,7 +88,8 @@ impl Records for Tree {
                 None if self.lacks_stored_kind(key)? => None,
                 // Events would fill the cache: `apply` reads each of them once more.
                 None if (self.classify)(key) != RecordClass::Current => self.fetch(key)?,
-                None => self.cache.get(key, || self.fetch(key))?,
+                None if take_cache_allowance() => self.cache.get(key, || self.fetch(key))?,
+                None => self.fetch(key)?,
             },
         };
         self.check_readable()?;
