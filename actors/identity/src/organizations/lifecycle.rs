@@ -8,7 +8,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::command::Rejection;
 use janua_state::identity::organizations::{
-    Changes, Create, Delete, Leave, Organization, Settings, SummaryUpdate, Transfer, Update,
+    Changes, Create, Delete, Leave, Organization, Settings, Transfer, Update,
 };
 use unicode_normalization::UnicodeNormalization;
 
@@ -95,14 +95,12 @@ impl Organizations<'_> {
     ) -> Result<OrganizationInfo, RequestError> {
         Pictures::of(self.tenant).require_not_erased("logo", changes.logo.as_ref()).await?;
         let organization = self.tenant.propose(context, Update { changes }).await?;
-        self.tenant.complete_job::<SummaryUpdate>(organization.id).await?;
         self.with_member_count(organization).await
     }
 
     /// Deletes the organization of the request. Its members keep their accounts.
     pub async fn delete(self, context: &Context) -> Result<(), RequestError> {
-        self.tenant.propose(context, Delete).await?;
-        self.tenant.complete_job::<SummaryUpdate>(context.organization()?).await
+        self.tenant.propose(context, Delete).await
     }
 
     /// Makes another member the owner of the organization of the request.

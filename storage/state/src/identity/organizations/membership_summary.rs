@@ -2,8 +2,12 @@
 //!
 //! Invariant: a login, a refresh and a check read this one record, and two organizations: the selected one, and the one that
 //! manages the user. Of the others, they read only what [`RuleLimits`] allows.
+//!
+//! Invariant: a changed rule applies at once. Until a job has copied it to the summaries of all members, [`TenantRules`]
+//! contains it, and requests read their membership in that organization too.
 
-use std::collections::BTreeSet;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
@@ -62,6 +66,83 @@ impl Rules {
     }
 }
 
+/// The settings of an organization that the summary of each member copies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct CopiedSettings {
+    idle_limit: IdleLimit,
+    rules: Rules,
+}
+
+impl CopiedSettings {
+    /// Reads the present settings; `None` for a deleted organization.
+    fn read(view: &View<'_>, id: OrganizationId) -> Result<Option<Self>, StorageError> {
+        Ok(view.get::<Organization<SkippedText>>(id)?.map(|organization| Self {
+            idle_limit: IdleLimit::of(&organization.settings),
+            rules: Rules::of(&organization.settings),
+        }))
+    }
+}
+
+/// The rules that a request reads besides the summaries of its user. The record is absent if there are none.
+///
+/// Decision: both fields share one record. Each token check needs the first, so the second costs it no further read.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct TenantRules {
+    /// The setting `tokens.idleTtl`.
+    pub idle_limit: Option<IdleLimit>,
+    /// The settings of each organization with a running [`SummaryUpdate`]; `None` for a deleted one.
+    pending: BTreeMap<OrganizationId, Option<CopiedSettings>>,
+}
+
+impl Record for TenantRules {
+    const KIND: u16 = 229;
+    const BOUND: Bound = Bound::Single;
+    type Key<'a> = ();
+}
+
+impl TenantRules {
+    pub(super) fn read(view: &View<'_>) -> Result<Self, StorageError> {
+        Ok(view.get::<Self>(())?.unwrap_or_default())
+    }
+
+    /// Changes the record. An equal one is not written, because a write ends the cached token checks of all users.
+    pub(super) fn change(
+        context: &mut ApplyContext<'_, '_>,
+        change: impl FnOnce(&mut Self),
+    ) -> Result<(), StorageError> {
+        let before = Self::read(&context.view())?;
+        let mut after = before.clone();
+        change(&mut after);
+        if after == before {
+            return Ok(());
+        }
+        if after == Self::default() {
+            context.delete::<Self>(());
+            return Ok(());
+        }
+        context.put::<Self>((), &after)
+    }
+
+    /// The summaries of a user's memberships, with the present settings of their organizations.
+    pub(super) fn summaries<'m>(
+        &self,
+        view: &View<'_>,
+        user: UserId,
+        memberships: Option<&'m Memberships>,
+    ) -> Result<Cow<'m, [Summary]>, StorageError> {
+        let stored = memberships.map(|memberships| memberships.0.as_slice()).unwrap_or_default();
+        let mut current = Cow::Borrowed(stored);
+        for (index, summary) in stored.iter().enumerate() {
+            if let Some(settings) = self.pending.get(&summary.organization)
+                && let Some(member) = view.get::<Member>((summary.organization, user))?
+            {
+                current.to_mut()[index] = Summary::new(&member, *settings);
+            }
+        }
+        Ok(current)
+    }
+}
+
 /// The system roles of a user in the organizations that accept a session.
 #[derive(Debug, Default)]
 pub struct SystemRoles {
@@ -86,6 +167,20 @@ impl RuleLimits {
 }
 
 impl Summary {
+    /// Summarizes a membership. A deleted organization has no settings.
+    fn new(member: &Member, settings: Option<CopiedSettings>) -> Self {
+        Self {
+            organization: member.organization,
+            is_hidden: member.admission == Admission::Hidden,
+            idle_limit: settings.and_then(|settings| settings.idle_limit.for_member(member)),
+            role: match member.role {
+                RoleId::System(role) if settings.is_some() && !member.is_suspended => Some(role),
+                _ => None,
+            },
+            rules: settings.map(|settings| settings.rules).unwrap_or_default(),
+        }
+    }
+
     /// True if the rules accept a request; `None` if the limits prevent a necessary read.
     fn accepts(
         &self,
@@ -140,23 +235,8 @@ impl Memberships {
         context: &mut ApplyContext<'_, '_>,
         member: &Member,
     ) -> Result<(), StorageError> {
-        let organization = context.get::<Organization<SkippedText>>(member.organization)?;
-        let summary = Summary {
-            organization: member.organization,
-            is_hidden: member.admission == Admission::Hidden,
-            idle_limit: organization
-                .as_ref()
-                .and_then(|organization| IdleLimit::of(organization, member)),
-            role: match member.role {
-                RoleId::System(role) if organization.is_some() && !member.is_suspended => {
-                    Some(role)
-                }
-                _ => None,
-            },
-            rules: organization
-                .map(|organization| Rules::of(&organization.settings))
-                .unwrap_or_default(),
-        };
+        let settings = CopiedSettings::read(&context.view(), member.organization)?;
+        let summary = Summary::new(member, settings);
         let Self(mut all) = context.get::<Self>(member.user)?.unwrap_or_default();
         match all.binary_search_by_key(&member.organization, |known| known.organization) {
             Ok(index) if all[index] == summary => return Ok(()),
@@ -180,8 +260,7 @@ impl Memberships {
     }
 }
 
-/// A change of the rules of an organization, or its deletion, that the summaries of some members lack. Its request
-/// completes the job before it responds.
+/// A change of the rules of an organization, or its deletion, that the summaries of some members lack.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SummaryUpdate {
     organization: OrganizationId,
@@ -201,7 +280,30 @@ impl Job for SummaryUpdate {
         Some(self.organization)
     }
 
+    /// The first step runs in the entry of the change. That of a small organization completes the job.
     fn step(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        let id = self.organization;
+        let is_done = self.update_members(context)?;
+        let settings = CopiedSettings::read(&context.view(), id)?;
+        TenantRules::change(context, |tenant| {
+            if is_done {
+                tenant.pending.remove(&id);
+            } else {
+                tenant.pending.insert(id, settings);
+            }
+        })?;
+        Ok(is_done)
+    }
+}
+
+impl SummaryUpdate {
+    /// Creates the job, at the first member.
+    pub(super) const fn new(organization: OrganizationId) -> Self {
+        Self { organization, after: None }
+    }
+
+    /// Updates the summaries of the next members. Returns true after the last one.
+    fn update_members(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, StorageError> {
         let id = self.organization;
         while context.has_room() {
             let after = self.after.map(|user| record::key::<Member>(context.tenant, (id, user)));
@@ -216,13 +318,6 @@ impl Job for SummaryUpdate {
             }
         }
         Ok(false)
-    }
-}
-
-impl SummaryUpdate {
-    /// Creates the job, at the first member.
-    pub(super) const fn new(organization: OrganizationId) -> Self {
-        Self { organization, after: None }
     }
 }
 
@@ -244,11 +339,13 @@ impl View<'_> {
         let user = request.session.user;
         let mut found = SystemRoles::default();
         let Some(memberships) = self.get::<Memberships>(user)? else { return Ok(found) };
-        let inactive = Timeouts::of_memberships(self, user, Some(&memberships))?
+        let tenant = TenantRules::read(self)?;
+        let summaries = tenant.summaries(self, user, Some(&memberships))?;
+        let inactive = Timeouts::of_summaries(self, user, &tenant, &summaries)?
             .rejecting(request.session, request.now);
-        let needs_manager = memberships.0.iter().any(|one| one.is_hidden || one.rules.requires_sso);
+        let needs_manager = summaries.iter().any(|one| one.is_hidden || one.rules.requires_sso);
         let manager = if needs_manager { self.manager_of(user)? } else { None };
-        for summary in memberships.0 {
+        for summary in summaries.iter() {
             let (id, Some(role)) = (summary.organization, summary.role) else { continue };
             let is_hidden = summary.is_hidden && manager != Some(id);
             let is_shown =

@@ -80,7 +80,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Organization>(),
         RecordType::of::<SlugOwner>(),
         RecordType::of::<ExternalIdOwner>(),
-        RecordType::of::<IdleLimit>(),
+        RecordType::of::<membership_summary::TenantRules>(),
         RecordType::of::<ip_ranges::IpRanges>(),
         RecordType::of::<Member>(),
         RecordType::of::<Memberships>(),

@@ -10,10 +10,10 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::membership_summary::{Summary, TenantRules};
 use super::{Member, Memberships, Organization, Settings};
 use crate::frame::command::Rejection;
 use crate::frame::context::ApplyContext;
-use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::sessions::Session;
 use crate::identity::users::User;
@@ -53,7 +53,7 @@ impl<Text> Settings<Text> {
     }
 }
 
-/// The setting of an organization, as it applies to one member. As a record, it is the setting of the tenant.
+/// The setting of the tenant or of an organization.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct IdleLimit {
     duration_ms: u64,
@@ -61,26 +61,22 @@ pub(crate) struct IdleLimit {
     since: Timestamp,
 }
 
-impl Record for IdleLimit {
-    const KIND: u16 = 229;
-    const BOUND: Bound = Bound::Single;
-    type Key<'a> = ();
-}
-
 impl IdleLimit {
-    /// Derives the record of the tenant from `tokens.idleTtl`.
+    /// Derives the limit of the tenant from `tokens.idleTtl`.
     pub(crate) fn configure(
         context: &mut ApplyContext<'_, '_>,
         seconds: Option<u64>,
     ) -> Result<(), StorageError> {
         let duration_ms = seconds.map_or(u64::MAX, |seconds| seconds.saturating_mul(1000));
-        let former = context.get::<Self>(())?;
+        let former = TenantRules::read(&context.view())?.idle_limit;
         let since = context.now;
         if former.map_or(u64::MAX, |former| former.duration_ms) == duration_ms {
             return Ok(());
         }
         let cutoff = former.and_then(|former| former.cutoff_at(since));
-        context.put::<Self>((), &Self { duration_ms, cutoff, since })
+        TenantRules::change(context, |tenant| {
+            tenant.idle_limit = Some(Self { duration_ms, cutoff, since })
+        })
     }
 
     /// The latest recorded activity for which this or an earlier timeout has elapsed at `now`.
@@ -92,14 +88,20 @@ impl IdleLimit {
         self.cutoff.max(Some(Timestamp::from_unix_ms(cutoff)))
     }
 
-    pub(super) fn of<Text>(organization: &Organization<Text>, member: &Member) -> Option<Self> {
-        let changed = organization.settings.session_timeout_changed;
-        let cutoff = organization.settings.idle_cutoff.filter(|cutoff| member.joined <= *cutoff);
-        Some(Self {
-            duration_ms: organization.settings.timeout_ms().or(cutoff.map(|_| u64::MAX))?,
-            cutoff,
-            since: changed.map_or(member.joined, |changed| changed.max(member.joined)),
-        })
+    /// The limit of an organization. Without a timeout, its duration is the maximum.
+    pub(super) fn of<Text>(settings: &Settings<Text>) -> Self {
+        Self {
+            duration_ms: settings.timeout_ms().unwrap_or(u64::MAX),
+            cutoff: settings.idle_cutoff,
+            since: settings.session_timeout_changed.unwrap_or_default(),
+        }
+    }
+
+    /// The limit of an organization as it applies to one member; `None` if it ends none of their sessions.
+    pub(super) fn for_member(self, member: &Member) -> Option<Self> {
+        let cutoff = self.cutoff.filter(|cutoff| member.joined <= *cutoff);
+        let applies = self.duration_ms != u64::MAX || cutoff.is_some();
+        applies.then(|| Self { cutoff, since: self.since.max(member.joined), ..self })
     }
 }
 
@@ -122,7 +124,8 @@ impl Timeout {
         organization: &Organization,
         member: &Member,
     ) -> Result<Option<Self>, StorageError> {
-        let Some(limit) = IdleLimit::of(organization, member) else { return Ok(None) };
+        let limit = IdleLimit::of(&organization.settings).for_member(member);
+        let Some(limit) = limit else { return Ok(None) };
         Ok(Some(Self::new(
             Some(organization.id),
             limit,
@@ -201,11 +204,19 @@ impl Timeouts {
         user: UserId,
         memberships: Option<&Memberships>,
     ) -> Result<Self, StorageError> {
-        let of_tenant = view.get::<IdleLimit>(())?.map(|limit| Timeout::new(None, limit, true));
+        let tenant = TenantRules::read(view)?;
+        Self::of_summaries(view, user, &tenant, &tenant.summaries(view, user, memberships)?)
+    }
+
+    pub(super) fn of_summaries(
+        view: &View<'_>,
+        user: UserId,
+        tenant: &TenantRules,
+        all: &[Summary],
+    ) -> Result<Self, StorageError> {
+        let of_tenant = tenant.idle_limit.map(|limit| Timeout::new(None, limit, true));
         let mut timeouts = Vec::from_iter(of_tenant);
-        if let Some(Memberships(all)) = memberships
-            && all.iter().any(|summary| summary.idle_limit.is_some())
-        {
+        if all.iter().any(|summary| summary.idle_limit.is_some()) {
             let manager = view.manager_of(user)?;
             timeouts.extend(all.iter().filter_map(|summary| {
                 let id = Some(summary.organization);

@@ -9,7 +9,9 @@ use super::*;
 use crate::features::accounts::Update;
 use crate::features::password_login;
 use crate::frame::size::{MAX_READ_BYTES, MAX_REPLY_BYTES};
-use crate::identity::organizations::{self, Create, Member, SettingsChanges, Timeouts};
+use crate::identity::organizations::{
+    self, Create, Member, SettingsChanges, SummaryUpdate, Timeouts,
+};
 use crate::identity::roles::{RoleId, SystemRole};
 use crate::identity::users::{Changes, DeleteOwnAccount, Erasure};
 
@@ -110,6 +112,29 @@ fn a_new_timeout_reaches_all_members_of_a_large_organization() {
     for id in ids {
         assert_eq!(Timeouts::of(&world.view(), id).expect("no fault").resolution(), 1000);
     }
+}
+
+#[test]
+fn a_new_timeout_applies_before_its_job_has_reached_a_member() {
+    use crate::testing::fixtures::large_organizations::employee;
+
+    let mut world = World::with_employees(2500);
+    let resolution =
+        |world: &World| Timeouts::of(&world.view(), employee(2499)).expect("no fault").resolution();
+    let set_timeout = |world: &mut World, seconds: u32| {
+        let session_timeout = Some(Some(seconds));
+        let settings = SettingsChanges { session_timeout, ..Default::default() };
+        let changes = organizations::Changes { settings, ..Default::default() };
+        world.operate(organizations::Update { changes }).expect("a timeout");
+    };
+    set_timeout(&mut world, 10);
+    assert_eq!((resolution(&world), world.count_jobs::<SummaryUpdate>()), (1000, 1));
+    set_timeout(&mut world, 20);
+    assert_eq!((resolution(&world), world.count_jobs::<SummaryUpdate>()), (2000, 1));
+    world.complete_steps();
+    assert_eq!((resolution(&world), world.count_jobs::<SummaryUpdate>()), (2000, 0));
+    world.operate(organizations::Delete).expect("a deletion");
+    assert_eq!(resolution(&world), 3_600_000);
 }
 
 #[test]
