@@ -14,7 +14,9 @@ use janua_provisioning_state::scim::{
 use janua_state::frame::command::{Command, Rejection};
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::view::View;
-use janua_state::identity::groups::{Group, GroupId, GroupMember, Scope, is_reserved_name};
+use janua_state::identity::groups::{
+    Counter, Group, GroupId, GroupMember, Scope, is_reserved_name,
+};
 use janua_state::identity::role_mapping::Remapping;
 use janua_state::identity::users::User;
 
@@ -131,9 +133,13 @@ impl<'a> Groups<'a> {
     ) -> Result<Page<TenantGroup>, RequestError> {
         let search = search.to_lowercase();
         self.scan(move |view| {
-            let page = view.page(Scope::Tenant, &request, |group: &Group| {
-                ControlFlow::Continue(group.name.to_lowercase().contains(&search))
-            })?;
+            let page = if search.is_empty() {
+                view.page_of_all::<Group>(Scope::Tenant, &request, Counter::Groups.read(view)?)?
+            } else {
+                view.page(Scope::Tenant, &request, |group: &Group| {
+                    ControlFlow::Continue(group.name.to_lowercase().contains(&search))
+                })?
+            };
             Ok(page.try_filter_map(|group| TenantGroup::of(view, group).map(Some))?)
         })
         .await
@@ -147,9 +153,8 @@ impl<'a> Groups<'a> {
     ) -> Result<Page<User>, RequestError> {
         self.scan(move |view| {
             find(view, id)?;
-            let page = view.page((Scope::Tenant, id), &request, |_: &GroupMember| {
-                ControlFlow::Continue(true)
-            })?;
+            let total = Counter::MembersOf(id).read(view)?;
+            let page = view.page_of_all::<GroupMember>((Scope::Tenant, id), &request, total)?;
             Ok(page.try_filter_map(|member| view.get::<User>(member.user))?)
         })
         .await

@@ -82,9 +82,14 @@ impl ListId {
         page: pagination::Page<T>,
         convert: impl Fn(T) -> U,
     ) -> (Vec<U>, PageInfo) {
+        let total_count_is_minimum = page.is_total_minimum().then_some(true);
         let next_cursor = page.next.map(|cursor| format!("{}{cursor}", self.0));
-        let info =
-            PageInfo { total_count: page.total, has_more: next_cursor.is_some(), next_cursor };
+        let info = PageInfo {
+            total_count: page.total,
+            total_count_is_minimum,
+            has_more: next_cursor.is_some(),
+            next_cursor,
+        };
         (page.items.into_iter().map(convert).collect(), info)
     }
 }
@@ -117,10 +122,14 @@ where
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PageInfo {
-    /// Number of items in the whole list when its first page was requested. In a very long list, it is the number of
-    /// those that were counted so far.
+    /// Number of items in the whole list when its first page was requested. With `totalCountIsMinimum`, it is the number
+    /// of those that were counted so far.
     #[schema(example = 137)]
     total_count: u32,
+    /// Present and true if the count has stopped before the end of a long list. Show the number as "1,000+".
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = true)]
+    total_count_is_minimum: Option<bool>,
     /// True if the list continues. Send `nextCursor` as `cursor` for the next page.
     has_more: bool,
     /// Value of `cursor` for the next page, if there is one.

@@ -93,7 +93,7 @@ impl Organizations<'_> {
             let page = if let Some(email) = &filter.invited_email {
                 view.inviting_organizations(email, &request, matches)?
             } else if is_scan && filter.list.search.as_deref().is_none_or(str::is_empty) {
-                view.page_of_all(&request, view.totals()?.organizations)?
+                view.page_of_all((), &request, view.totals()?.organizations)?
             } else if is_scan {
                 view.page((), &request, |one: &Organization| ControlFlow::Continue(matches(one)))?
             } else {

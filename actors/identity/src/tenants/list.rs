@@ -76,7 +76,7 @@ impl TenantFilter {
             }
             (None, Some(_)) => entries = registry.list(())?,
             (None, None) if text.is_empty() => {
-                return registry.page_of_all(request, registry.tenant_count()?);
+                return registry.page_of_all((), request, registry.tenant_count()?);
             }
             (None, None) => {
                 return registry.page((), request, |entry| ControlFlow::Continue(matches(entry)));

@@ -5,6 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 import {
   containsWords,
+  formatNumber,
   html,
   linkWith,
   navigate,
@@ -135,7 +136,7 @@ function noMatch(filters, page) {
  * @param {Partial<Api.PageInfo>} page
  * @param {string} parameter
  */
-function pager({ totalCount = 0, nextCursor }, parameter) {
+function pager({ totalCount = 0, totalCountIsMinimum, nextCursor }, parameter) {
   const cursor = route.value.params[parameter] ?? '';
   if (!cursor && !nextCursor && totalCount === 0) return null;
   if (nextCursor) previousCursors.set(nextCursor, cursor);
@@ -143,9 +144,12 @@ function pager({ totalCount = 0, nextCursor }, parameter) {
   const step = (target, label) =>
     html`<a class="button plain small" href=${linkWith({ [parameter]: target, row: '' })}>${label}</a>`;
   const previous = previousCursors.get(cursor);
+  const count = totalCountIsMinimum
+    ? t('{count}+ results', { count: formatNumber(totalCount) })
+    : plural(totalCount, '{count} result', '{count} results');
   return html`
     <footer>
-      <span class="grow hint">${plural(totalCount, '{count} result', '{count} results')}</span>
+      <span class="grow hint">${count}</span>
       ${cursor && step(previous ?? '', previous === undefined ? t('First page') : t('Previous'))}
       ${nextCursor && step(nextCursor, t('Next'))}
     </footer>`;

@@ -66,6 +66,7 @@ export default {
   '{count} replicas of each': '{count} réplicas de cada uno',
   '{count} result': '{count} resultado',
   '{count} results': '{count} resultados',
+  '{count}+ results': '{count}+ resultados',
   '{count} shard': '{count} shard',
   '{count} shards': '{count} shards',
   '{count} tenant': '{count} tenant',
