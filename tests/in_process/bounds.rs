@@ -230,7 +230,7 @@ async fn a_bulk_request_that_does_not_fit_into_one_entry_is_rejected() {
     };
     expect_bound(&directory.bulk((0..1000).map(rename)).await, 413, "maxOperations");
     assert_eq!(
-        directory.bulk((0..170).map(rename)).await.json()["Operations"][169]["status"],
+        directory.bulk((0..150).map(rename)).await.json()["Operations"][149]["status"],
         "200"
     );
     assert_eq!(directory.count_admins().await, 200);

@@ -132,8 +132,7 @@ impl Search {
         request: &PageRequest,
     ) -> Result<Page<User>, StorageError> {
         if *self == (Self { order: self.order, ..Self::default() }) {
-            let page = PageBuilder::new(request, MAX_RECORDS_READ).with_total(view.totals()?.users);
-            return view.users(self.order, page, |_| Ok(ControlFlow::Continue(true)));
+            return view.all_users(self.order, request);
         }
         if self.prefix.is_some() || self.order == Order::Newest {
             for budget in BUDGETS {

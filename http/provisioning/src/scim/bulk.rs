@@ -16,7 +16,7 @@ use super::message::{Scim, ScimBody};
 use super::{base_url, error, service};
 
 /// Maximum number of operations in one request. So many new users always fit into one log entry.
-pub const MAX_OPERATIONS: usize = 170;
+pub const MAX_OPERATIONS: usize = 150;
 
 /// An operation as the client has sent it.
 struct Request<'a> {

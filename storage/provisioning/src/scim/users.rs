@@ -14,7 +14,7 @@ use janua_state::identity::organizations::Member;
 use janua_state::identity::reset;
 use janua_state::identity::role_mapping::RoleRules;
 use janua_state::identity::sessions::EndReason;
-use janua_state::identity::users::{Changes, Status, UPDATED, User};
+use janua_state::identity::users::{Changes, Status, UPDATED, User, lists};
 use serde::{Deserialize, Serialize};
 
 use super::status::set_active;
@@ -288,6 +288,7 @@ pub(super) fn remove_user(
             &IndexedValues::default(),
         )?;
         context.delete::<ScimUser>((scope, user));
+        lists::remove_modified(context, scope, user, record.modified);
         DirectoryState::change(context, scope, |state| {
             state.users = state.users.saturating_sub(1)
         })?;
@@ -310,9 +311,15 @@ impl ScimUser {
     ) -> Result<(), StorageError> {
         index::replace(context, scope, *self.user.as_bytes(), &self.indexed, &indexed)?;
         self.indexed = indexed;
-        let is_new = !context.contains::<Self>((scope, self.user))?;
+        let before = context.get::<Self>((scope, self.user))?;
+        if let Some(before) = &before {
+            lists::remove_modified(context, scope, self.user, before.modified);
+        }
+        lists::add_modified(context, scope, self.user, self.modified)?;
         context.put::<Self>((scope, self.user), self)?;
-        if is_new && let Scope::Organization(organization) = scope {
+        if before.is_none()
+            && let Scope::Organization(organization) = scope
+        {
             DirectoryState::change(context, scope, |state| state.users += 1)?;
             RoleRules::of(&context.view(), organization)?.apply(context, self.user)?;
         }

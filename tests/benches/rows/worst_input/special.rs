@@ -117,13 +117,13 @@ async fn patches(meter: &mut Meter) {
         meter,
         Method::POST,
         "/Bulk",
-        "170 changes of a large user",
-        operations(vec![change; 170]),
+        "150 changes of a large user",
+        operations(vec![change; 150]),
     )
     .await;
     let titles = operations(vec![operation("add", "a", 1); 95]);
     let change = json!({ "method": "PATCH", "path": small, "data": titles });
-    scim(meter, Method::POST, "/Bulk", "16150 small operations", operations(vec![change; 170]))
+    scim(meter, Method::POST, "/Bulk", "14250 small operations", operations(vec![change; 150]))
         .await;
 }
 
@@ -131,9 +131,9 @@ async fn bulks(meter: &mut Meter) {
     let user = |name: &str, number, x: Value| {
         post(number, json!({ "userName": format!("{name}{number}@example.com"), "x": x }))
     };
-    let nested = (0..170).map(|number| user("nested", number, shapes::nested(350)));
-    scim(meter, Method::POST, "/Bulk", "170 users with nested objects", operations(nested)).await;
-    let references = (0..170).map(|number| user("refers", number, vec!["bulkId:0"; 380].into()));
+    let nested = (0..150).map(|number| user("nested", number, shapes::nested(350)));
+    scim(meter, Method::POST, "/Bulk", "150 users with nested objects", operations(nested)).await;
+    let references = (0..150).map(|number| user("refers", number, vec!["bulkId:0"; 380].into()));
     scim(meter, Method::POST, "/Bulk", "76000 references", operations(references)).await;
     let one = user("one", 0, json!(["bulkId:0", shapes::nested(VALUES)]));
     scim(meter, Method::POST, "/Bulk", "one user with nested objects", operations([one])).await;
@@ -174,6 +174,6 @@ pub async fn largest_valid(meter: &mut Meter) {
             json!({ "userName": format!("new{number}@example.com"), "password": password }),
         )
     };
-    scim(meter, Method::POST, "/Bulk", "170 users with passwords", operations((0..170).map(user)))
+    scim(meter, Method::POST, "/Bulk", "150 users with passwords", operations((0..150).map(user)))
         .await;
 }

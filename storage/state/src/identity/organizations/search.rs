@@ -14,9 +14,10 @@ use crate::frame::context::ApplyContext;
 use crate::frame::pagination::{Page, PageBuilder, PageRequest};
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
+use crate::identity::groups::Scope;
 use crate::identity::roles::RoleId;
 use crate::identity::users::search::fold;
-use crate::identity::users::{Profile, User};
+use crate::identity::users::{Profile, User, lists};
 
 /// Maximum number of entries of an index that one request reads.
 const MAX_RECORDS_READ: usize = 2_000;
@@ -82,7 +83,7 @@ fn key(name: &str) -> Vec<u8> {
     key
 }
 
-/// Adds a member to the index.
+/// Adds a member to the index, and to the list of the directory.
 pub(super) fn add(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
@@ -93,10 +94,10 @@ pub(super) fn add(
         context.put::<SearchEntry>((organization, (&key(&name), profile.id)), &entry)?;
         entry.earlier.push(name);
     }
-    Ok(())
+    lists::add_modified(context, Scope::Organization(organization), profile.id, profile.created)
 }
 
-/// Removes a member from the index.
+/// Removes the entries of [`add`].
 pub(super) fn remove(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
@@ -105,6 +106,7 @@ pub(super) fn remove(
     for name in names(profile) {
         context.delete::<SearchEntry>((organization, (&key(&name), profile.id)));
     }
+    lists::remove_modified(context, Scope::Organization(organization), profile.id, profile.created);
     Ok(())
 }
 

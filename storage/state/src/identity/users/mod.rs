@@ -5,6 +5,7 @@ mod activity;
 mod erasure;
 mod external_ids;
 mod ldap;
+pub mod lists;
 mod login_methods;
 mod managed;
 pub(super) mod records;
@@ -19,6 +20,7 @@ pub use account_source::AccountSource;
 pub use activity::{Activity, RecordActivity};
 pub use erasure::{Erasure, FormerAddress, delete};
 pub(crate) use external_ids::DeletedImport;
+pub use lists::Order;
 pub use managed::ManagedUser;
 pub(crate) use records::FormerIdHolder;
 pub use records::{
@@ -26,7 +28,6 @@ pub use records::{
     Profile, RequiredAction, Status, SuspendedBy, User,
 };
 pub use registration::{NewUser, RegisteredUser, Registration};
-pub use search::Order;
 pub use self_service::{AccountField, AccountSettings};
 use serde::{Deserialize, Serialize};
 pub use support::MAIL_SENT;
@@ -55,7 +56,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<DeletedImport>(),
         RecordType::of::<FormerAddress>(),
         RecordType::of::<search::NameHolder>(),
-        RecordType::of::<search::NewestFirst>(),
+        RecordType::of::<lists::ListEntry>(),
     ],
     jobs: &[JobType::of::<Erasure>()],
     events: &[CREATED, UPDATED, DELETED, SUSPENDED, REACTIVATED, RESET, MAIL_SENT],

@@ -1,4 +1,4 @@
-//! Indexes of the users of a tenant: by the beginning of a name or address, and newest first.
+//! Index of the users of a tenant by the beginning of a name or address.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -8,10 +8,9 @@ use janua_base::ids::UserId;
 use janua_base::search::searchable;
 use serde::{Deserialize, Serialize};
 
-use super::{EmailOwner, Profile, User};
+use super::{EmailOwner, Profile, lists};
 use crate::frame::context::ApplyContext;
-use crate::frame::pagination::{Page, PageBuilder};
-use crate::frame::record::{self, Bound, Record};
+use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::organizations;
 
@@ -27,34 +26,6 @@ impl Record for NameHolder {
     const BOUND: Bound = Bound::Per("User");
     /// The name in lower case, a zero byte as its end, and the user.
     type Key<'a> = ((&'a str, u8), UserId);
-}
-
-/// Entry of the list of users, newest first. Records can only be read in the order of their keys.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NewestFirst(UserId);
-
-impl Record for NewestFirst {
-    const KIND: u16 = 173;
-    const BOUND: Bound = Bound::Per("User");
-    type Key<'a> = [u8; 16];
-}
-
-/// The order of a list of users, by the time of their creation.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Order {
-    #[default]
-    Oldest,
-    Newest,
-}
-
-impl Order {
-    /// The position of a user. Positions ascend in both orders.
-    pub fn position(self, user: UserId) -> [u8; 16] {
-        match self {
-            Self::Oldest => *user.as_bytes(),
-            Self::Newest => user.as_bytes().map(|byte| !byte),
-        }
-    }
 }
 
 /// Converts a text to the form in which the indexes of names contain it.
@@ -93,13 +64,13 @@ pub(super) fn add(
     context: &mut ApplyContext<'_, '_>,
     profile: &Profile,
 ) -> Result<(), StorageError> {
-    context.put::<NewestFirst>(Order::Newest.position(profile.id), &NewestFirst(profile.id))?;
+    lists::add(context, profile)?;
     add_names(context, profile)
 }
 
 /// Removes a deleted user from the indexes.
 pub(super) fn remove(context: &mut ApplyContext<'_, '_>, profile: &Profile) {
-    context.delete::<NewestFirst>(Order::Newest.position(profile.id));
+    lists::remove(context, profile);
     remove_names(context, profile);
 }
 
@@ -149,27 +120,5 @@ impl View<'_> {
         found.sort_unstable();
         found.dedup();
         Ok(Some(found))
-    }
-
-    /// Reads one page of users. `select` returns false for a user who is not in the list, and breaks behind the last
-    /// one who is.
-    pub fn users(
-        &self,
-        order: Order,
-        page: PageBuilder<'_, User>,
-        select: impl Fn(&User) -> Result<ControlFlow<(), bool>, StorageError>,
-    ) -> Result<Page<User>, StorageError> {
-        let kind = match order {
-            Order::Oldest => User::KIND,
-            Order::Newest => NewestFirst::KIND,
-        };
-        self.page_of_range(&record::kind_range(self.tenant, kind), page, |value| {
-            let user = match order {
-                Order::Oldest => Some(record::decode::<User>(value)?),
-                Order::Newest => self.get::<User>(record::decode::<NewestFirst>(value)?.0)?,
-            };
-            let Some(user) = user else { return Ok(ControlFlow::Continue(None)) };
-            Ok(select(&user)?.map_continue(|is_selected| is_selected.then_some(user)))
-        })
     }
 }

@@ -4,7 +4,8 @@ use super::fixtures::passkey;
 use super::*;
 use crate::features::accounts::{Credential, Delete, RemoveCredential, Update};
 use crate::identity::users::Changes;
-use crate::identity::users::search::{NameHolder, NewestFirst};
+use crate::identity::users::lists::ListEntry;
+use crate::identity::users::search::NameHolder;
 use crate::testing::fixtures::accounts::account;
 
 #[test]
@@ -26,7 +27,7 @@ fn the_index_of_names_follows_the_profile_and_ends_with_it() {
     assert_eq!(found(&world, "user"), Some(vec![user(1), user(2)]));
     assert_eq!(world.view().users_with_prefix("user", 1).expect("a read"), None);
     world.propose(Delete { user: user(1) }).expect("a deletion");
-    assert_eq!((world.count::<NameHolder>(), world.count::<NewestFirst>()), (0, 1));
+    assert_eq!((world.count::<NameHolder>(), world.count::<ListEntry>()), (0, 3));
 }
 
 #[test]
