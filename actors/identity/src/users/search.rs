@@ -11,7 +11,7 @@ use janua_base::ids::UserId;
 use janua_base::search::searchable;
 use janua_base::timestamp::Timestamp;
 use janua_base::username::Username;
-use janua_state::frame::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
+use janua_state::frame::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use janua_state::frame::view::View;
 use janua_state::identity::users::{ManagedUser, Order, Status, User};
 use unicode_normalization::UnicodeNormalization;
@@ -123,8 +123,8 @@ impl Search {
         Ok(Some(Page::of(found, request, |user| self.order.position(user.profile.id))))
     }
 
-    /// Decision: the index of prefixes is not in the order of the list. It is fast for a rare prefix, and a scan fills
-    /// the page soon for a frequent one. The search tries both with growing budgets.
+    /// Decision: one request cannot read all accounts of a large tenant. Users whose address or name begins with the
+    /// text therefore come first, from the index. Otherwise an early user would appear after many empty pages.
     fn page(
         &self,
         view: &View<'_>,
@@ -134,23 +134,44 @@ impl Search {
         if *self == (Self { order: self.order, ..Self::default() }) {
             return view.all_users(self.order, request);
         }
-        if self.prefix.is_some() || self.order == Order::Newest {
-            for budget in BUDGETS {
-                let mut accounts = budget;
-                if let Some(prefix) = &self.prefix {
-                    if let Some(ids) = view.users_with_prefix(prefix, budget)? {
-                        return self.page_of(view, now, ids, request);
-                    }
-                    accounts /= ENTRIES_PER_ACCOUNT;
-                }
-                let page = self.scan(view, now, request, accounts)?;
-                let is_complete = page.items.len() == request.limit || page.next.is_none();
-                if is_complete || accounts == MAX_RECORDS_READ {
-                    return Ok(page);
-                }
+        if let Some(prefix) = &self.prefix {
+            return self.page_by_prefix(view, now, request, prefix);
+        }
+        // A list keeps its order, also if the tenant grows between two pages.
+        let has_parts = match &request.cursor {
+            Some(cursor) => cursor.has_parts(),
+            None => view.totals()?.users as usize > MAX_RECORDS_READ,
+        };
+        let Some(text) = self.text.as_deref().filter(|_| has_parts) else {
+            return self.scan(view, now, request, MAX_RECORDS_READ, None);
+        };
+        let with_prefix = Self { prefix: Some(text.to_owned()), ..self.clone() };
+        Page::of_two_parts(
+            request,
+            |request| with_prefix.page_by_prefix(view, now, request, text),
+            |request| self.scan(view, now, request, MAX_RECORDS_READ, Some(text)),
+        )
+    }
+
+    /// Decision: the index of prefixes is not in the order of the list. It is fast for a rare prefix, and a scan fills
+    /// the page soon for a frequent one. The search tries both with growing budgets.
+    fn page_by_prefix(
+        &self,
+        view: &View<'_>,
+        now: Timestamp,
+        request: &PageRequest,
+        prefix: &str,
+    ) -> Result<Page<User>, StorageError> {
+        for budget in BUDGETS {
+            if let Some(ids) = view.users_with_prefix(prefix, budget)? {
+                return self.page_of(view, now, ids, request);
+            }
+            let page = self.scan(view, now, request, budget / ENTRIES_PER_ACCOUNT, None)?;
+            if page.items.len() == request.limit || page.next.is_none() {
+                return Ok(page);
             }
         }
-        self.scan(view, now, request, MAX_RECORDS_READ)
+        self.scan(view, now, request, MAX_RECORDS_READ, None)
     }
 
     /// One page of the users that an index has found.
@@ -179,13 +200,14 @@ impl Search {
         page.try_filter_map(|id| view.get::<User>(id))
     }
 
-    /// Reads at most `max` accounts in the order of the list.
+    /// Reads at most `max` accounts in the order of the list. It omits the users with the prefix `listed_before`.
     fn scan(
         &self,
         view: &View<'_>,
         now: Timestamp,
         request: &PageRequest,
         max: usize,
+        listed_before: Option<&str>,
     ) -> Result<Page<User>, StorageError> {
         // Ids are in the order of their times.
         let position = |ms| self.order.position(UserId::new(ms, 0));
@@ -195,10 +217,16 @@ impl Search {
             Order::Oldest => (earliest, latest),
             Order::Newest => (latest, earliest),
         };
-        let cursor = request.cursor.clone().or_else(|| first.map(Cursor::at));
+        let mut cursor = request.cursor.clone();
+        if let Some(first) = first {
+            cursor.get_or_insert_default().advance_to(&first);
+        }
         let request = PageRequest { cursor, ..*request };
         view.users(self.order, PageBuilder::new(&request, max), |user| match last {
             Some(last) if self.order.position(user.profile.id) > last => Ok(ControlFlow::Break(())),
+            _ if listed_before.is_some_and(|prefix| user.profile.has_prefix(prefix)) => {
+                Ok(ControlFlow::Continue(false))
+            }
             _ => {
                 Ok(ControlFlow::Continue(self.matches(user) && self.matches_lock(view, now, user)?))
             }
@@ -252,7 +280,10 @@ fn plain(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use janua_state::identity::statistics::Totals;
     use janua_state::identity::users::Profile;
+    use janua_state::testing::fixtures::large_organizations::employee;
+    use janua_state::testing::{MeasuredRecords, START, TENANT, World};
 
     use super::*;
 
@@ -286,6 +317,59 @@ mod tests {
             directory_id: None,
             app_metadata: "{}".into(),
             is_imported: false,
+        }
+    }
+
+    /// A tenant whose users have the addresses `0@example.com` and so on. It counts as a large one.
+    fn large_tenant(users: u128) -> World {
+        let mut world = World::with_employees(users);
+        let totals = Totals { users: 1_000_000, organizations: 1 };
+        world.change(|context| Ok(context.put::<Totals>((), &totals)?));
+        world
+    }
+
+    /// Returns a page of ids, and the number of records that it has read.
+    fn read(world: &World, search: &Search, request: &PageRequest) -> (Page<UserId>, usize) {
+        let records = MeasuredRecords::new(&world.records);
+        let page = search.page(&View::new(&records, TENANT), START, request).expect("a page");
+        let ids = page.try_filter_map(|user| Ok::<_, ()>(Some(user.profile.id)));
+        (ids.expect("ids"), records.reads())
+    }
+
+    #[test]
+    fn a_search_in_a_large_tenant_begins_with_the_matches_of_the_index() {
+        let world = large_tenant(40);
+        let search = Search { text: Some("7@".into()), order: Order::Newest, ..Search::default() };
+        let request = PageRequest { limit: 25, ..PageRequest::default() };
+        let (first, reads) = read(&world, &search, &request);
+        assert_eq!((first.items, first.total), (vec![employee(7)], 1));
+        assert!(reads < 10, "{reads}");
+        let (second, _) = read(&world, &search, &PageRequest { cursor: first.next, ..request });
+        assert_eq!(second.items, [37, 27, 17].map(employee));
+        assert_eq!((second.total, second.next), (4, None));
+    }
+
+    #[test]
+    fn a_filter_reads_a_limited_number_of_accounts_after_a_full_page() {
+        let search = Search { status: Some(Status::Active), ..Search::default() };
+        let request = PageRequest { limit: 25, ..PageRequest::default() };
+        let (page, reads) = read(&large_tenant(1200), &search, &request);
+        assert_eq!((page.items.len(), page.total, page.is_total_minimum()), (25, 1000, true));
+        assert!(reads < 1010, "{reads}");
+    }
+
+    #[test]
+    fn an_offset_reads_no_account_that_it_skips() {
+        let mut world = large_tenant(40);
+        for number in (0..20).chain(30..40) {
+            let key = janua_state::frame::record::key::<User>(TENANT, employee(number));
+            world.records.insert(key, b"no account".to_vec());
+        }
+        for order in [Order::Oldest, Order::Newest] {
+            let search = Search { order, ..Search::default() };
+            let offset = if order == Order::Oldest { 24 } else { 14 };
+            let (page, _) = read(&world, &search, &PageRequest { offset, limit: 2, cursor: None });
+            assert_eq!(page.items.len(), 2, "{order:?}");
         }
     }
 

@@ -6,6 +6,7 @@ mod commands;
 mod event_checks;
 pub mod fixtures;
 pub mod golden;
+mod measured_records;
 pub mod replay;
 mod scenarios;
 mod values;
@@ -23,6 +24,7 @@ use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::{Changes, Transaction};
 use janua_base::version::NEWEST;
+pub use measured_records::MeasuredRecords;
 pub use values::*;
 
 use crate::composition::state_machine::apply;

@@ -108,6 +108,23 @@ fn an_offset_with_several_types_is_exact_and_needs_few_reads() {
 }
 
 #[test]
+fn two_filters_stop_counting_soon_after_a_full_page() {
+    let mut memory = Memory::new();
+    append_to(
+        &mut memory,
+        START,
+        (0..3000).map(|_| PendingEvent::new(LOGGED_IN, user(1))).collect(),
+    );
+    let records = Counted(memory, AtomicUsize::new(0));
+    let filter =
+        EventFilter { user: Some(user(1)), types: vec![LOGGED_IN], ..EventFilter::default() };
+    let request = PageRequest { limit: 10, ..PageRequest::default() };
+    let page = View::new(&records, TENANT).find_events(&filter, &request).expect("a page");
+    assert_eq!((page.items.len(), page.total, page.is_total_minimum()), (10, 1000, true));
+    assert!(records.1.into_inner() < 1200);
+}
+
+#[test]
 fn pages_by_cursor_repeat_no_event_while_others_arrive() {
     let by_user = EventFilter { user: Some(user(1)), ..EventFilter::default() };
     let by_both = EventFilter { types: vec![LOGGED_IN], ..by_user.clone() };
