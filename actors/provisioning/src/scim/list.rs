@@ -7,6 +7,8 @@ use std::ops::ControlFlow;
 use janua_actors::error::RequestError;
 use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
+use janua_base::records::with_cache_allowance;
+use janua_base::timestamp::Timestamp;
 use janua_base::username::Username;
 use janua_scim::budget::{self, Size};
 use janua_scim::filter;
@@ -24,6 +26,7 @@ use serde_json::Value;
 use super::ScimService;
 use super::error::request_error;
 use super::members::{collect_ids, is_members};
+use super::page_ids::{KEY_WEIGHT, PageIds};
 use super::resource::{MANY_ADDRESSES, Members, Reader, ResourceId};
 
 /// Maximum number of resources on one page, and their number if the client does not limit it.
@@ -91,22 +94,42 @@ struct List<'a> {
 
 impl List<'_> {
     fn page(&self) -> Result<ListPage, RequestError> {
-        let ListQuery { filter, sort_by, projection, .. } = self.query;
-        let mut ids = Vec::new();
-        for resource_type in &self.query.resource_types {
-            let candidates = match filter {
-                Some(filter) => self.candidates(*resource_type, filter)?,
-                None => None,
-            };
-            match candidates {
-                Some(candidates) => ids.extend(candidates),
-                None => ids.extend(self.all(*resource_type)?),
+        let ids = self.page_of_ids()?;
+        // A directory reads each page once, and would fill the cache with all its users. It repeats only lookups.
+        let resources = if ids.page.len() > 1 {
+            with_cache_allowance(0, || self.resources(&ids.page))?
+        } else {
+            self.resources(&ids.page)?
+        };
+        Ok(ListPage { total: ids.total, resources })
+    }
+
+    /// Finds the ids on the page. Only a filter or an order that no index covers reads other resources.
+    fn page_of_ids(&self) -> Result<PageIds, RequestError> {
+        let ListQuery { resource_types, filter, sort_by, start_index, count, .. } = self.query;
+        let mut ids = PageIds::new(start_index - 1, *count);
+        if sort_by.is_some() {
+            ids.add(self.select(resource_types)?);
+            return Ok(ids);
+        }
+        let Reader { view, scope, .. } = self.reader;
+        for &resource_type in resource_types {
+            let since = filter.as_ref().and_then(|filter| modified_since(resource_type, filter));
+            match since {
+                None if filter.is_some() => ids.add(self.select(&[resource_type])?),
+                Some(since) if view.has_modified_before(scope, since)? => {
+                    ids.add(self.modified_users(since)?);
+                }
+                // The first run of a directory asks for all changes since a time before its first user.
+                None | Some(_) => ids.add_all(&self.reader, resource_type)?,
             }
         }
-        if filter.is_some() || sort_by.is_some() {
-            ids = self.select(ids)?;
-        }
-        let page = ids.iter().skip(self.query.start_index - 1).take(self.query.count);
+        Ok(ids)
+    }
+
+    /// The resources of a page as JSON texts.
+    fn resources(&self, page: &[ResourceId]) -> Result<Vec<String>, RequestError> {
+        let projection = &self.query.projection;
         let members = if projection.has_members() { Members::All } else { Members::None };
         let passes = 1 + (projection.attributes.len() + projection.excluded.len()) / 8;
         let mut resources = Vec::new();
@@ -121,7 +144,26 @@ impl List<'_> {
                 resources.push(Value::Object(shown).to_string());
             }
         }
-        Ok(ListPage { total: ids.len(), resources })
+        Ok(resources)
+    }
+
+    /// The users that have changed at a time or later, in the order of their creation.
+    ///
+    /// Decision: the order is not that of the changes. Otherwise a user who changes between two pages would move to the
+    /// end, and the directory would miss the user who takes the free position.
+    fn modified_users(&self, since: Timestamp) -> Result<Vec<ResourceId>, RequestError> {
+        let Reader { view, scope, budget, .. } = self.reader;
+        let mut ids = Vec::new();
+        let mut result = Ok(());
+        view.visit_modified(scope, since, |user| {
+            ids.push(ResourceId::User(user));
+            result = budget.count(KEY_WEIGHT).map_err(request_error);
+            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        })?;
+        result?;
+        ids.sort_unstable();
+        ids.dedup();
+        Ok(ids)
     }
 
     /// The ids of all resources of a type, in the order of their creation.
@@ -149,9 +191,29 @@ impl List<'_> {
         Ok(ids)
     }
 
+    /// The resources that may match the filter.
+    fn ids_to_compare(
+        &self,
+        resource_types: &[ResourceType],
+    ) -> Result<Vec<ResourceId>, RequestError> {
+        let mut ids = Vec::new();
+        for resource_type in resource_types {
+            let candidates = match &self.query.filter {
+                Some(filter) => self.candidates(*resource_type, filter)?,
+                None => None,
+            };
+            match candidates {
+                Some(candidates) => ids.extend(candidates),
+                None => ids.extend(self.all(*resource_type)?),
+            }
+        }
+        Ok(ids)
+    }
+
     /// The resources that match the filter, in the requested order.
-    fn select(&self, ids: Vec<ResourceId>) -> Result<Vec<ResourceId>, RequestError> {
+    fn select(&self, resource_types: &[ResourceType]) -> Result<Vec<ResourceId>, RequestError> {
         let ListQuery { filter, sort_by, is_descending, .. } = self.query;
+        let ids = self.ids_to_compare(resource_types)?;
         let terms = filter.as_ref().map_or(0, filter::terms);
         let cost = terms.saturating_mul(ids.len());
         self.reader.budget.spend_on_filter(cost).map_err(request_error)?;
@@ -194,7 +256,10 @@ impl List<'_> {
     ) -> Result<Option<BTreeSet<ResourceId>>, RequestError> {
         match filter {
             Filter::And(all) => {
-                for one in all {
+                // A lookup finds few resources, and a time may find all.
+                let (times, others): (Vec<&Filter>, Vec<&Filter>) =
+                    all.iter().partition(|one| modified_since(resource_type, one).is_some());
+                for one in others.into_iter().chain(times) {
                     if let Some(found) = self.candidates(resource_type, one)? {
                         return Ok(Some(found));
                     }
@@ -210,6 +275,12 @@ impl List<'_> {
                     }
                 }
                 Ok(Some(all))
+            }
+            _ if let Some(since) = modified_since(resource_type, filter) => {
+                let users = self.modified_users(since)?;
+                // Otherwise each term of a long filter could read the whole index.
+                self.reader.budget.spend_on_filter(users.len()).map_err(request_error)?;
+                Ok(Some(BTreeSet::from_iter(users)))
             }
             _ => match lookup(resource_type, filter) {
                 Some((lookup, value)) => self.find(resource_type, lookup, value).map(Some),
@@ -292,6 +363,29 @@ fn lookup(resource_type: ResourceType, filter: &Filter) -> Option<(Lookup, &str)
     }
 }
 
+/// The earliest time of a change that a filter such as `meta.lastModified gt "…"` selects among users.
+fn modified_since(resource_type: ResourceType, filter: &Filter) -> Option<Timestamp> {
+    let Filter::Attr(AttrExp::Comparison(path, operator, CompValue::Str(text))) = filter else {
+        return None;
+    };
+    let location = Location::new(resource_type, &Attributes::new(), path);
+    let is_indexed = resource_type == ResourceType::User
+        && location.extension.is_none()
+        && location.attribute.as_deref() == Some("meta")
+        && location.sub_attribute.as_deref() == Some("lastModified");
+    if !is_indexed {
+        return None;
+    }
+    // A resource shows its time in whole seconds, and the filter compares that value.
+    let ms = text.parse::<Timestamp>().ok()?.unix_ms();
+    let seconds = match operator {
+        CompareOp::Gt => ms / 1000 + 1,
+        CompareOp::Ge => ms.div_ceil(1000),
+        _ => return None,
+    };
+    Some(Timestamp::from_unix_ms(seconds * 1000))
+}
+
 fn lookup_by(resource_type: ResourceType, path: &AttrPath) -> Option<Lookup> {
     let location = Location::new(resource_type, &Attributes::new(), path);
     if location.extension.is_some() {
@@ -357,5 +451,83 @@ fn names_groups(filter: &Filter) -> bool {
         Filter::ValuePath(selection) => is_groups(&selection.attr),
         Filter::Not(inner) => names_groups(inner),
         Filter::And(all) | Filter::Or(all) => all.iter().any(names_groups),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_scim::budget::Budget;
+    use janua_state::frame::view::View;
+    use janua_state::identity::statistics::Totals;
+    use janua_state::identity::users::lists;
+    use janua_state::testing::fixtures::large_organizations::{employee, organization};
+    use janua_state::testing::{MeasuredRecords, START, TENANT, World};
+
+    use super::*;
+
+    fn scopes() -> [Scope; 2] {
+        [Scope::Tenant, Scope::Organization(organization(1))]
+    }
+
+    /// An organization with an owner and these employees. The fixture records no events, so it counts no users.
+    fn directory(employees: u32) -> World {
+        let mut world = World::with_employees(employees.into());
+        let totals = Totals { users: employees + 1, organizations: 1 };
+        world.change(|context| Ok(context.put::<Totals>((), &totals)?));
+        world
+    }
+
+    /// Lists five users. Returns the total, the length of the page, and the number of records that it has read.
+    fn list(world: &World, scope: Scope, text: Option<&str>) -> (usize, usize, usize) {
+        let query = ListQuery {
+            resource_types: vec![ResourceType::User],
+            filter: text.map(|text| filter::parse(text).expect("a filter")),
+            sort_by: None,
+            is_descending: false,
+            start_index: 3,
+            count: 5,
+            projection: Projection::default(),
+        };
+        let records = MeasuredRecords::new(&world.records);
+        let budget = Budget::default();
+        let reader =
+            Reader { view: View::new(&records, TENANT), scope, base_url: "", budget: &budget };
+        let page = List { reader, query: &query }.page().expect("a page");
+        (page.total, page.resources.len(), records.reads())
+    }
+
+    #[test]
+    fn a_page_of_all_users_reads_as_many_records_in_a_large_directory_as_in_a_small_one() {
+        let (small, large) = (directory(20), directory(200));
+        for scope in scopes() {
+            for filter in [None, Some("meta.lastModified ge \"1970-01-01T00:00:00Z\"")] {
+                let (_, _, reads) = list(&small, scope, filter);
+                assert_eq!(list(&large, scope, filter), (201, 5, reads), "{scope:?} {filter:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_list_of_changes_reads_only_the_changed_users() {
+        let filter = format!("meta.lastModified gt \"{START}\"");
+        for scope in scopes() {
+            let [small, large] = [20, 200].map(|employees| {
+                let mut world = directory(employees);
+                world.change(|context| {
+                    for number in 0..4 {
+                        lists::add_modified(
+                            context,
+                            scope,
+                            employee(number),
+                            START.after_ms(1000),
+                        )?;
+                    }
+                    Ok(())
+                });
+                list(&world, scope, Some(&filter))
+            });
+            assert_eq!((large.0, large.1), (4, 2), "{scope:?}");
+            assert_eq!(large, small, "{scope:?}");
+        }
     }
 }

@@ -6,6 +6,7 @@ mod change;
 pub mod error;
 pub mod list;
 mod members;
+mod page_ids;
 mod passwords;
 pub mod resource;
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 mod authority;
 mod events;
+mod modified;
 mod quota;
 mod seats;
 mod tenant_groups;
