@@ -115,6 +115,8 @@ enum Row {
     MovingIn,
     /// Search for an address and permission check for a resource, with many entries
     Lookups,
+    /// Time of pages, searches and counts with many users, against 1,000
+    Lists,
     /// Requests of the console's pages with many users and tenants, against few
     Console,
     /// Permission checks, pages and searches in an organization with many members
@@ -258,6 +260,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Footprint => rows::footprint::measure(effort, table).await,
         Row::Console => rows::console::measure(effort, table).await,
         Row::Lookups => rows::lookups::measure(effort, table).await,
+        Row::Lists => rows::lists::measure(effort, table).await,
         Row::Members => rows::members::measure(effort, table).await,
         Row::Audit => rows::audit::measure(effort, table).await,
         Row::AuditQuery => rows::audit_query::measure(effort, table).await,

@@ -14,6 +14,7 @@ pub mod groups;
 pub mod history;
 pub mod instructions;
 pub mod isolation;
+pub mod lists;
 pub mod login;
 pub mod lookups;
 pub mod many;
