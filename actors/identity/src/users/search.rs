@@ -321,8 +321,8 @@ mod tests {
     }
 
     /// A tenant whose users have the addresses `0@example.com` and so on. It counts as a large one.
-    fn large_tenant(users: u128) -> World {
-        let mut world = World::with_employees(users);
+    fn large_tenant(users: u32) -> World {
+        let mut world = World::with_only_employees(users);
         let totals = Totals { users: 1_000_000, organizations: 1 };
         world.change(|context| Ok(context.put::<Totals>((), &totals)?));
         world

@@ -458,7 +458,6 @@ fn names_groups(filter: &Filter) -> bool {
 mod tests {
     use janua_scim::budget::Budget;
     use janua_state::frame::view::View;
-    use janua_state::identity::statistics::Totals;
     use janua_state::identity::users::lists;
     use janua_state::testing::fixtures::large_organizations::{employee, organization};
     use janua_state::testing::{MeasuredRecords, START, TENANT, World};
@@ -467,14 +466,6 @@ mod tests {
 
     fn scopes() -> [Scope; 2] {
         [Scope::Tenant, Scope::Organization(organization(1))]
-    }
-
-    /// An organization with an owner and these employees. The fixture records no events, so it counts no users.
-    fn directory(employees: u32) -> World {
-        let mut world = World::with_employees(employees.into());
-        let totals = Totals { users: employees + 1, organizations: 1 };
-        world.change(|context| Ok(context.put::<Totals>((), &totals)?));
-        world
     }
 
     /// Lists five users. Returns the total, the length of the page, and the number of records that it has read.
@@ -498,11 +489,11 @@ mod tests {
 
     #[test]
     fn a_page_of_all_users_reads_as_many_records_in_a_large_directory_as_in_a_small_one() {
-        let (small, large) = (directory(20), directory(200));
+        let (small, large) = (World::with_only_employees(20), World::with_only_employees(200));
         for scope in scopes() {
             for filter in [None, Some("meta.lastModified ge \"1970-01-01T00:00:00Z\"")] {
                 let (_, _, reads) = list(&small, scope, filter);
-                assert_eq!(list(&large, scope, filter), (201, 5, reads), "{scope:?} {filter:?}");
+                assert_eq!(list(&large, scope, filter), (200, 5, reads), "{scope:?} {filter:?}");
             }
         }
     }
@@ -512,7 +503,7 @@ mod tests {
         let filter = format!("meta.lastModified gt \"{START}\"");
         for scope in scopes() {
             let [small, large] = [20, 200].map(|employees| {
-                let mut world = directory(employees);
+                let mut world = World::with_only_employees(employees);
                 world.change(|context| {
                     for number in 0..4 {
                         lists::add_modified(
