@@ -20,8 +20,8 @@ const VISITOR_ADDRESS: HeaderName = HeaderName::from_static("x-janua-visitor-add
 /// A request whose credentials were examined.
 pub(crate) struct Identified<'a> {
     pub route: Route<'a>,
-    /// The error is reported only after the count.
-    pub caller: Result<Caller, Error>,
+    /// The error is reported only after the count. The caller is boxed, because each later step would copy it.
+    pub caller: Result<Box<Caller>, Error>,
     /// The IP address of the request, or of the user for whom a server acts.
     pub client: IpAddr,
 }
@@ -42,7 +42,8 @@ pub(crate) async fn caller<'a, B: Stream>(
     let claimed = CredentialSource { headers: &head.headers, body: &read, listener: head.listener };
     let resolved =
         caller::resolve(app, endpoint, claimed, progress.credentials, progress.is_admitted).await;
-    let (caller, stated) = match resolved.and_then(|it| for_visitor(endpoint, it, &head.headers)) {
+    let resolved = resolved.and_then(|it| for_visitor(endpoint, Box::new(it), &head.headers));
+    let (caller, stated) = match resolved {
         Ok(identified) => identified,
         Err(error) => return Identified { route, caller: Err(error), client: head.client },
     };
@@ -62,9 +63,9 @@ pub(crate) async fn caller<'a, B: Stream>(
 /// Invariant: a key in `X-Janua-Application-Key` ends here, so the request has neither its rights nor its rate limit.
 fn for_visitor(
     endpoint: &Endpoint,
-    mut caller: Caller,
+    mut caller: Box<Caller>,
     headers: &HeaderMap,
-) -> Result<(Caller, Option<IpAddr>), Error> {
+) -> Result<(Box<Caller>, Option<IpAddr>), Error> {
     let is_server = caller.is_server();
     if headers.contains_key(APPLICATION_KEY) {
         caller.api_key = None;

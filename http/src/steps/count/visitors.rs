@@ -71,7 +71,7 @@ async fn counter_of_visitor<B: Stream>(
 ) -> Counter {
     let Route { request, endpoint, .. } = identified.route;
     let Incoming { app, head, .. } = request;
-    let caller = match &identified.caller {
+    let caller = match identified.caller.as_deref() {
         Ok(caller @ Caller { credential: Credential::Session(session), .. })
             if endpoint.counted_for == CountedFor::OwnSession && !caller.is_server() =>
         {
