@@ -108,6 +108,11 @@ impl<'a> Loads<'a> {
         Self { node }
     }
 
+    /// Returns the number of requests that this node has answered in the last minute.
+    pub fn own_requests(self) -> u64 {
+        self.node.meters.report().iter().map(|(_, load)| load.requests).sum()
+    }
+
     /// Returns the load of the tenants on all nodes that respond.
     pub async fn by_tenant(self) -> BTreeMap<TenantNumber, Load> {
         let peers =

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use janua_actors::cluster::backup::ClusterBackups;
 use janua_actors::cluster::certificates::Certificates;
+use janua_actors::cluster::load::Loads;
 use janua_actors::cluster::moves::Moves;
 use janua_base::space::SpaceState;
 use janua_base::task::{self, Task};
@@ -84,6 +85,10 @@ impl Monitoring {
         Some(nodes.iter().filter_map(|peer| Some((peer.node.id, peer.round_trip?))).collect())
     }
 
+    fn answered_requests(&self) -> Option<u64> {
+        Some(Loads::of(self.app()?.runtime().ok()?.node()).own_requests())
+    }
+
     fn certificate_expiry(&self) -> Option<Timestamp> {
         self.app()?.certificate_expiry()
     }
@@ -123,6 +128,7 @@ impl Monitoring {
         NodeFacts {
             started: Some(self.started),
             round_trips: self.round_trips().unwrap_or_default(),
+            answered_requests: self.answered_requests(),
             disk_bytes: Some(log + state),
             disk_free_bytes: disk.map(|disk| disk.free),
             disk_capacity_bytes: disk.map(|disk| disk.capacity),

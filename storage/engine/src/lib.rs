@@ -68,6 +68,7 @@ pub use self::health::Health;
 pub use self::logic::{Change, Classify, Logic, Observer, ReadRecord, RecordClass, Timeline};
 pub use self::members::Members;
 pub use self::payload::Payload;
+pub use self::replica_removal::ReplicaHold;
 pub use self::shard::{Leadership, Shard, View};
 pub use self::shards::Shards;
 pub use self::space::{Room, Space};

@@ -259,6 +259,7 @@ pub async fn prepare_shard(
         transferred_in_term: AtomicU64::default(),
         quorum_lost: watch::Sender::new(false),
         placed_here: watch::Sender::new(true),
+        hold: Default::default(),
         is_clock_confirmed: AtomicBool::default(),
         uses_lease: opening.options.read_leases,
         quarantine: RwLock::default(),

@@ -32,7 +32,21 @@ pub(super) struct ReplicaRemoval {
     done: oneshot::Sender<()>,
 }
 
+/// Keeps a replica in its group until it is dropped. The leader asks for holds before it removes a node that responds.
+#[derive(Clone, Default)]
+pub struct ReplicaHold(Arc<()>);
+
 impl Shard {
+    /// Delays the planned removal of this node's replica.
+    pub fn hold_replica(&self) -> ReplicaHold {
+        self.hold.clone()
+    }
+
+    /// True while a result of [`Self::hold_replica`] exists.
+    pub fn is_replica_held(&self) -> bool {
+        Arc::strong_count(&self.hold.0) > 1
+    }
+
     /// Checks whether the group has removed a node, as confirmed by the leader after this call. During a dispute,
     /// every node keeps its replica.
     pub async fn has_removed(&self, node: u64) -> Result<bool, Unavailable> {

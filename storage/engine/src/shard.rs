@@ -34,6 +34,7 @@ use super::promise::Promises;
 use super::proposals::ProposalQueue;
 use super::raft::machine::Core;
 use super::raft::{Raft, Types};
+use super::replica_removal::ReplicaHold;
 use super::replica_removal::ReplicaRemoval;
 use super::tree::Tree;
 use super::{AppliedEntry, Observer, Payload, lease};
@@ -132,6 +133,8 @@ pub struct Shard {
     pub(super) transferred_in_term: AtomicU64,
     /// The cluster's records place a replica of the shard on this node.
     pub(super) placed_here: watch::Sender<bool>,
+    /// The original of all holds on this node's replica.
+    pub(super) hold: ReplicaHold,
     /// True while this node has reached no majority of the voters for longer than an election.
     pub(super) quorum_lost: watch::Sender<bool>,
     /// True once the voters have confirmed the clock of this node.

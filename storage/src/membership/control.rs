@@ -11,6 +11,7 @@ use janua_state::cluster::copies::TenantCopy;
 use janua_state::frame::command::{EncodedCommand, Outcome};
 use serde::{Deserialize, Serialize};
 
+use super::large_tenants::ShardSize;
 use super::operator_token::Replacement;
 use super::recovery::{NodeSurvey, RecoveryReport};
 use super::repair::{Dispute, Hashes, RepairStep};
@@ -62,6 +63,10 @@ pub enum ControlRequest {
     HashRecords { shard: ShardId, after: Vec<u8>, position: u64 },
     /// Performs a step of a repair, if the receiver is elected.
     KeepReplica { shard: ShardId, node: u64 },
+    /// Checks whether running requests still need the receiver's replica of this shard.
+    IsReplicaHeld(ShardId),
+    /// Requests the sizes of the shards that the node leads.
+    Sizes,
 }
 
 /// Response on the control channel. Append-only.
@@ -99,6 +104,10 @@ pub enum ControlResponse {
     Hashes(Hashes),
     /// True if the node is elected, and has performed a step of a repair.
     Elected(bool),
+    /// True if running requests need the replica.
+    Held(bool),
+    /// The sizes of the shards that the node leads.
+    Sizes(Vec<ShardSize>),
 }
 
 /// Data that a joining node receives.

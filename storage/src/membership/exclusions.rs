@@ -23,6 +23,13 @@ impl Inner {
     }
 }
 
+/// Returns the bytes of records that each member holds if the voters are spread evenly.
+pub fn equal_share(topology: &Topology, reports: &[(u64, Report)]) -> u64 {
+    let members = topology.members.len().max(1) as u64;
+    let copies = topology.settings.replicas.map_or(1, u64::from).min(members);
+    reports.iter().map(|(_, report)| report.led_bytes).sum::<u64>() / members * copies
+}
+
 /// Returns the members whose disks cannot hold an equal share of all replicas. A member without a report is as in the
 /// last map, and a new one has no room until it reports.
 pub fn members_without_room(
@@ -30,9 +37,7 @@ pub fn members_without_room(
     topology: &Topology,
     reports: &[(u64, Report)],
 ) -> BTreeSet<u64> {
-    let members = topology.members.len().max(1) as u64;
-    let copies = topology.settings.replicas.map_or(1, u64::from).min(members);
-    let share = reports.iter().map(|(_, report)| report.led_bytes).sum::<u64>() / members * copies;
+    let share = equal_share(topology, reports);
     let lacks_room = |node: &u64| match reports.iter().find(|(id, _)| id == node) {
         Some((_, report)) => report.capacity_bytes <= share,
         None => {

@@ -9,6 +9,7 @@ mod drain;
 mod exclusions;
 mod foreign_nodes;
 pub mod join;
+mod large_tenants;
 mod leader_choice;
 pub mod liveness;
 pub mod lobby;
@@ -378,6 +379,7 @@ impl Inner {
 
     fn request_rebalance(&self) -> ControlResponse {
         self.link.end_probations();
+        self.settings_changed.notify_one();
         self.rebalances.send_modify(|times| *times += 1);
         ControlResponse::Done
     }

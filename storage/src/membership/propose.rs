@@ -191,6 +191,11 @@ impl Inner {
                 let is_removed = async { self.shard(shard)?.has_removed(from).await };
                 respond(is_removed.await, ControlResponse::Removed)
             }
+            ControlRequest::IsReplicaHeld(shard) => respond(
+                self.shard(shard).map(|shard| shard.is_replica_held()),
+                ControlResponse::Held,
+            ),
+            ControlRequest::Sizes => ControlResponse::Sizes(self.led_sizes()),
             ControlRequest::AllowRebuild { shard, voted_term } => {
                 let allowed = async { self.shard(shard)?.allow_rebuild(from, voted_term).await };
                 respond(allowed.await, |()| ControlResponse::Done)

@@ -1,11 +1,12 @@
 //! Reconciliation of a shard with its placement, one task for each shard. On the leader it changes
 //! the group, one step at a time. On a removed node it deletes the replica.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use futures::future::join_all;
 use janua_base::ids::ShardId;
 use janua_engine::{Members, Shard, Unavailable};
 use janua_state::cluster::Node;
@@ -128,6 +129,9 @@ impl Inner {
             Step::Settled if members.voters.len() > 1 => return LEADER_CHECK,
             Step::Settled => return NOW_AND_THEN,
             Step::Wait => return NEXT_CHECK,
+            Step::RemoveLearners(ref nodes) if self.is_any_held(shard.id(), nodes).await => {
+                return SOON;
+            }
             _ => {}
         }
         tracing::debug!(
@@ -151,6 +155,13 @@ impl Inner {
             return NEXT_CHECK;
         }
         SOON
+    }
+
+    /// Checks whether one of these nodes still runs requests that it has begun as the leader. They end by their deadlines.
+    async fn is_any_held(&self, shard: ShardId, nodes: &BTreeSet<u64>) -> bool {
+        let request = ControlRequest::IsReplicaHeld(shard);
+        let calls: Vec<_> = nodes.iter().map(|node| self.call(*node, &request)).collect();
+        join_all(calls).await.iter().any(|reply| matches!(reply, Some(ControlResponse::Held(true))))
     }
 
     /// Deletes the replica of a shard whose group has removed this node.

@@ -5,6 +5,7 @@
 //!
 //! Invariant: an existing cluster rises to an unreleased version only if the setting of a node names it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ use tokio::time::sleep;
 
 use super::exclusions::members_without_room;
 use super::run::{NOW_AND_THEN, SOON};
-use super::{Inner, Membership, planner};
+use super::{Inner, Membership, large_tenants, planner};
 
 /// Pause after a failed proposal.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -152,7 +153,7 @@ impl Inner {
         }
     }
 
-    /// Plans another map, if the topology or the exclusions have changed.
+    /// Plans another map, if the topology, the exclusions or the large shards have changed.
     async fn next_map(
         &self,
         previous: ShardMap,
@@ -164,13 +165,26 @@ impl Inner {
         }
         let absent = self.absent_members(&previous, &topology);
         let is_known = topology == previous.topology && absent == previous.exclusions.absent;
-        if topology.members.is_empty() || is_known && previous.exclusions.without_room.is_empty() {
+        let depends_on_reports =
+            !previous.exclusions.without_room.is_empty() || large_tenants::are_spread(&topology);
+        if topology.members.is_empty() || is_known && !depends_on_reports {
             return None;
         }
-        let without_room = members_without_room(&previous, &topology, &self.reports(nodes).await);
-        if is_known && without_room == previous.exclusions.without_room {
+        let reports = self.reports(nodes).await;
+        // A disk that fills later does not change the map. The status reports it.
+        let without_room = if is_known && previous.exclusions.without_room.is_empty() {
+            BTreeSet::new()
+        } else {
+            members_without_room(&previous, &topology, &reports)
+        };
+        let large_shards = self.large_shards(&previous, &topology, &reports).await;
+        if is_known
+            && without_room == previous.exclusions.without_room
+            && large_shards == previous.large_shards
+        {
             return None;
         }
+        let previous = ShardMap { large_shards, ..previous };
         let exclusions = Exclusions { absent, without_room };
         let shards = self.shards.iter().count();
         task::named("placement")

@@ -13,6 +13,9 @@ use utoipa::openapi::schema::{Object, ObjectBuilder, OneOfBuilder, Schema, Schem
 /// The value of `readReplicas` for a learner on every node.
 const ALL: &str = "all";
 
+/// The value of `readReplicas` that gives only a large tenant such learners.
+const AUTO: &str = "auto";
+
 /// Changes to the cluster. A field that is absent keeps its value.
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -53,13 +56,17 @@ fn check_replicas(wanted: &u8, _: &()) -> garde::Result {
 }
 
 fn check_read_replicas(wanted: &Value, _: &()) -> garde::Result {
-    let invalid = || garde::Error::new("must be a whole number from 0 to 65535, or \"all\"");
+    let invalid =
+        || garde::Error::new("must be a whole number from 0 to 65535, \"all\" or \"auto\"");
     parse_read_replicas(wanted).map(drop).ok_or_else(invalid)
 }
 
 fn parse_read_replicas(value: &Value) -> Option<ReadReplicas> {
     if value == ALL {
         return Some(ReadReplicas::All);
+    }
+    if value == AUTO {
+        return Some(ReadReplicas::Auto);
     }
     // JSON does not distinguish 2 from 2.0.
     value.as_f64()?.to_string().parse().ok().map(ReadReplicas::Count)
@@ -69,6 +76,7 @@ pub fn read_replicas_json(read_replicas: ReadReplicas) -> Value {
     match read_replicas {
         ReadReplicas::Count(count) => count.into(),
         ReadReplicas::All => ALL.into(),
+        ReadReplicas::Auto => AUTO.into(),
     }
 }
 
@@ -84,8 +92,9 @@ fn replicas_schema() -> Object {
 pub fn read_replicas_schema() -> Schema {
     let count =
         ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0)).maximum(Some(u16::MAX));
-    let all = ObjectBuilder::new().schema_type(Type::String).enum_values(Some([ALL]));
+    let all = ObjectBuilder::new().schema_type(Type::String).enum_values(Some([ALL, AUTO]));
     let either = OneOfBuilder::new().item(count.examples([0])).item(all).examples([0]);
-    let description = "Further replicas of each shard, which answer session checks and do not vote";
+    let description = "Further replicas of each shard, which answer reads and do not vote. With `auto`, the default, a tenant \
+        with more than half of all users has one on each node with room.";
     Schema::OneOf(either.description(Some(description)).build())
 }

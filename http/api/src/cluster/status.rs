@@ -139,6 +139,10 @@ pub struct ClusterNode {
     /// Shards that this node leads.
     #[schema(example = json!([0, 3]))]
     leads: Vec<u16>,
+    /// Its share of the tenants' requests in the last minute, from 0 to 1. A forwarded request counts for the node that has
+    /// done the work. `null` if the node does not respond, or if the cluster has had no request.
+    #[schema(example = 0.34)]
+    request_share: Option<f64>,
     /// True if the answering node has a working connection to this one.
     reachable: bool,
     /// Last time at which it was reachable.
@@ -289,6 +293,9 @@ impl Cluster {
             );
         }
         advice.extend(status.version_advice());
+        let requests: u64 =
+            status.nodes.iter().filter_map(|(_, facts)| facts.answered_requests).sum();
+        let share = |own: u64| (own as f64 * 1000.0 / requests as f64).round() / 1000.0;
         let node = |(connection, facts): &(Reachability, NodeFacts)| {
             let node = &connection.node;
             let [major, minor, patch] = node.version.program;
@@ -311,6 +318,7 @@ impl Cluster {
                     data: node.version.data,
                 },
                 leads: status.shards.iter().filter(leads).map(|shard| shard.id.0).collect(),
+                request_share: facts.answered_requests.filter(|_| requests > 0).map(share),
                 reachable: connection.is_reachable,
                 last_seen_at: connection.last_seen,
                 round_trips: round_trips.collect(),

@@ -167,7 +167,9 @@ export default {
   'A new key signs all further tokens. Existing tokens stay valid until they expire.': 'Una clave nueva firma los próximos tokens. Los existentes son válidos hasta que caduquen.',
   'A new rule also ends the sessions without a second factor, at their next refresh.': 'Una regla nueva también termina las sesiones sin segundo factor, en su próxima renovación.',
   'A number shows by how many log entries a replica lags behind its leader.': 'Un número indica cuántas entradas del log lleva una réplica de retraso respecto a su líder.',
-  'A number, or "all".': 'Un número, o "all".',
+  'A number, "all", or "auto" for a tenant with most users.':
+    'Un número, "all", o "auto" para un tenant con la mayoría de los usuarios.',
+  'Share of requests': 'Parte de las solicitudes',
   'a passkey': 'una llave de acceso',
   'A passkey of {user} was removed': 'Se quitó una llave de acceso de {user}',
   'a password': 'una contraseña',

@@ -206,6 +206,7 @@ function Nodes({ cluster }) {
         ...(hasZones ? [zone] : []),
         { label: t('Version'), cell: (node) => node.programVersion || none() },
         { label: t('Started'), cell: (node) => time(node.startedAt, '—') },
+        ...(cluster.nodes.length > 1 ? [{ label: t('Share of requests'), cell: requestShare }] : []),
         { label: t('Disk'), cell: disk },
         ...(hasCertificates ? [certificate] : []),
         {
@@ -226,6 +227,11 @@ function nodeStatus({ name, reachable, state, lastSeenAt }) {
   }
   if (state === 'member') return status('good', t('Reachable'));
   return status('warn', state === 'joining' ? t('Joining') : t('Leaving'));
+}
+
+/** @param {Api.ClusterNode} node */
+function requestShare({ requestShare: share }) {
+  return share == null ? none() : `${Math.round(share * 100)}%`;
 }
 
 /** @param {Api.ClusterNode} node */
@@ -329,7 +335,7 @@ function Shards({ cluster }) {
         type: 'select',
         choices: ['1', '3', '5'].map((value) => ({ value, label: value })),
       },
-      { name: 'readReplicas', label: t('Read replicas'), hint: t('A number, or "all".') },
+      { name: 'readReplicas', label: t('Read replicas'), hint: t('A number, "all", or "auto" for a tenant with most users.') },
       { name: 'leaderZones', label: t('Leader zones'), type: 'lines', hint: t('One per line. Empty allows all.') },
       {
         name: 'repairAfter',

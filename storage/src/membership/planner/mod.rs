@@ -12,11 +12,12 @@ mod tests;
 
 use std::collections::BTreeSet;
 
+use janua_base::ids::ShardId;
 use janua_state::cluster::{Exclusions, ReadReplicas, ShardMap, ShardPlan, Topology};
 
 use self::assignment::{Demand, assign};
 
-/// Returns the map of `shards` shards for a topology.
+/// Returns the map of `shards` shards for a topology. It has the large shards of `previous`.
 ///
 /// Decision: the number of voters is odd. One more would tolerate no further failure, and a group of
 /// two stops when either node fails. Of two nodes the older one votes in every shard, so that the
@@ -27,6 +28,7 @@ pub fn plan(
     exclusions: Exclusions,
     shards: usize,
 ) -> ShardMap {
+    let large_shards = previous.large_shards.clone();
     let mut previous = previous.shards.clone();
     previous.resize(shards, ShardPlan::default());
     let groups: Vec<_> =
@@ -54,23 +56,32 @@ pub fn plan(
     });
     let leaders = assign(&topology, leaders.collect());
 
-    let learners =
-        previous.iter().zip(&groups).zip(&voters).map(|((before, group), voters)| Demand {
-            count: match topology.settings.read_replicas {
-                ReadReplicas::Count(count) => usize::from(count).max(group.copies - group.votes),
-                ReadReplicas::All => group.candidates.len(),
-            },
-            candidates: &group.candidates - voters,
+    let learners = previous.iter().zip(&groups).zip(&voters).zip(0..);
+    let learners = learners.map(|(((before, group), voters), shard)| {
+        let mut candidates = &group.candidates - voters;
+        let wanted = match (topology.settings.read_replicas, large_shards.get(&ShardId(shard))) {
+            (ReadReplicas::Count(count), _) => usize::from(count),
+            (ReadReplicas::All, _) => candidates.len(),
+            (ReadReplicas::Auto, Some(with_room)) if !candidates.is_disjoint(with_room) => {
+                candidates = &candidates & with_room;
+                candidates.len()
+            }
+            (ReadReplicas::Auto, _) => 0,
+        };
+        Demand {
+            count: wanted.max(group.copies - group.votes),
+            candidates,
             preferred: &before.learners | &before.voters,
             fixed: voters.clone(),
-        });
+        }
+    });
     let learners = assign(&topology, learners.collect());
 
     let shards =
         voters.into_iter().zip(leaders).zip(learners).map(|((voters, leader), learners)| {
             ShardPlan { voters, leader: leader.first().copied(), learners }
         });
-    ShardMap { shards: shards.collect(), topology, exclusions }
+    ShardMap { shards: shards.collect(), topology, exclusions, large_shards }
 }
 
 /// The nodes that can hold the replicas of one shard, and the size of its group.

@@ -122,6 +122,7 @@ impl Model {
         let copies = match self.settings.read_replicas {
             ReadReplicas::Count(count) => replicas.max(shard.voters.len() + usize::from(count)),
             ReadReplicas::All => members,
+            ReadReplicas::Auto => replicas,
         };
         assert!(all.iter().all(|id| topology.members.contains_key(id)));
         assert_eq!(all.len(), copies.min(members));

@@ -40,6 +40,8 @@ pub struct NodeFacts {
     pub started: Option<Timestamp>,
     /// Round trips to the other nodes that it reaches.
     pub round_trips: BTreeMap<u64, Duration>,
+    /// Number of requests of tenants that it has answered in the last minute, as their leader or from a replica.
+    pub answered_requests: Option<u64>,
     /// Size of the log and of the state.
     pub disk_bytes: Option<u64>,
     /// Space that the file system of the data directory has left.

@@ -76,7 +76,11 @@ pub(super) const PLACEMENT_CHANGED: EventType =
         .with(&[
             CLUSTER_ID,
             DetailType::list("leaderZones", "Zones whose nodes lead", "eu-west-1a"),
-            DetailType::text("readReplicas", "Number of read replicas per shard, or `all`", "all"),
+            DetailType::text(
+                "readReplicas",
+                "Number of read replicas per shard, `all` or `auto`",
+                "all",
+            ),
             DetailType::text(
                 "repairAfter",
                 "Seconds before the replicas of an unreachable node move, or `never`",

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use janua_base::error::StorageError;
-use janua_base::ids::TenantNumber;
+use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::records::Records;
 use serde::{Deserialize, Serialize};
 
@@ -19,17 +19,14 @@ use crate::frame::view::View;
 pub const REPLICAS: [u8; 3] = [1, 3, 5];
 
 /// Number of learners of each shard. Append-only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReadReplicas {
     Count(u16),
     /// One on each member that has no voter of the shard.
     All,
-}
-
-impl Default for ReadReplicas {
-    fn default() -> Self {
-        Self::Count(0)
-    }
+    /// One on each member with room, for the shard of a tenant with most of the cluster's users.
+    #[default]
+    Auto,
 }
 
 /// The operator's settings for the placement.
@@ -102,6 +99,8 @@ pub struct Exclusions {
 pub struct ShardMap {
     pub topology: Topology,
     pub exclusions: Exclusions,
+    /// The shards of large tenants, each with the members that have room for a further replica of it.
+    pub large_shards: BTreeMap<ShardId, BTreeSet<u64>>,
     /// Plans in the order of the shards; empty before the first one.
     pub shards: Vec<ShardPlan>,
 }
@@ -191,6 +190,7 @@ impl Command for SetPlacement {
             let read_replicas = match read_replicas {
                 ReadReplicas::Count(count) => count.to_string(),
                 ReadReplicas::All => "all".into(),
+                ReadReplicas::Auto => "auto".into(),
             };
             let changed = event(context, PLACEMENT_CHANGED)?
                 .with("leaderZones", Detail::List(leader_zones))

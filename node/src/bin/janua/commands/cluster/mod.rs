@@ -51,9 +51,9 @@ pub enum ClusterCommand {
         #[command(flatten)]
         options: Options,
     },
-    /// Set the number of further replicas per shard, which answer session checks and do not vote
+    /// Set the number of further replicas per shard, which answer reads and do not vote
     ReadReplicas {
-        /// A number, or `all` for one on every node
+        /// A number, `all` for one on every node, or `auto` for that only if a tenant has most users
         #[arg(value_parser = parse_read_replicas)]
         count: Value,
         #[command(flatten)]
@@ -130,8 +130,8 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
 fn parse_read_replicas(count: &str) -> Result<Value, &'static str> {
     match count.parse::<u16>() {
         Ok(number) => Ok(number.into()),
-        Err(_) if count == "all" => Ok(count.into()),
-        Err(_) => Err("must be a number or `all`"),
+        Err(_) if ["all", "auto"].contains(&count) => Ok(count.into()),
+        Err(_) => Err("must be a number, `all` or `auto`"),
     }
 }
 
@@ -264,8 +264,9 @@ fn table(status: &Status) -> String {
         lag.unwrap_or_default()
     );
     let headings = |headings: &[&str]| headings.iter().map(|title| (*title).to_owned()).collect();
-    let mut nodes: Vec<Vec<String>> =
-        vec![headings(&["node", "name", "state", "program", "data", "http", "cluster", "leads"])];
+    let mut nodes: Vec<Vec<String>> = vec![headings(&[
+        "node", "name", "state", "program", "data", "http", "cluster", "requests", "leads",
+    ])];
     for node in &status.nodes {
         nodes.push(vec![
             text(&node.id),
@@ -275,6 +276,7 @@ fn table(status: &Status) -> String {
             text(&node.version.data),
             text(&node.http_address),
             text(&node.cluster_address),
+            node.request_share.map_or("-".into(), |share| format!("{:.0}%", share * 100.0)),
             node.leads.iter().map(text).collect::<Vec<_>>().join(" "),
         ]);
     }

@@ -13,7 +13,7 @@ pub struct Status {
     pub backup_lag_seconds: Option<u64>,
     pub agreed_version: u16,
     pub replicas: usize,
-    /// A number, or `all`.
+    /// A number, `all` or `auto`.
     pub read_replicas: Value,
     pub leader_zones: Vec<String>,
     pub repair_after: Option<u32>,
@@ -39,6 +39,7 @@ pub struct Node {
     pub http_address: String,
     pub cluster_address: String,
     pub leads: Vec<u16>,
+    pub request_share: Option<f64>,
     pub reachable: bool,
     pub last_seen_at: Option<Timestamp>,
     pub round_trips: Vec<RoundTrip>,
