@@ -13,7 +13,7 @@ use janua_base::task::{self, Task};
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
-use janua_engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
+use janua_engine::{Cause, Leadership, ReplicaHold, Shard, Shards, Unavailable, View};
 use janua_state::frame::command::Proposal;
 use janua_state::frame::record;
 use janua_state::frame::residence::Residence;
@@ -145,7 +145,7 @@ impl ShardHandle {
     /// Returns a linearizable view of the records. A node that cannot provide it fails with
     /// `NotLeader`. Reads change nothing, so the request is retried at the leader, which may be
     /// this node again. A request that this node's replica serves receives the replica's records,
-    /// and so does one that must finish on this node.
+    /// and so does a run that has begun on this node as the leader.
     pub async fn read(&self) -> Result<View, RequestError> {
         match self.read_at_once() {
             Some(records) => Ok(records),
@@ -176,7 +176,7 @@ impl ShardHandle {
 
     fn read_with_quorum(&self) -> BoxFuture<'_, Result<View, RequestError>> {
         Box::pin(async move {
-            match (self.read_as_leader().await, Run::bound()) {
+            match (self.read_as_leader().await, Run::reading(self.id())) {
                 (Err(RequestError::NotLeader(_)), Some(run)) => run.read(self).await,
                 (read, _) => read,
             }
@@ -192,9 +192,15 @@ impl ShardHandle {
         self.require_no_epoch_change(&records).map(|()| records)
     }
 
-    /// True if this node has a replica that stays here. It may not have heard of a new leader yet.
+    /// True if this node has a replica that stays here, at least for its running requests. It may not have heard of a new
+    /// leader yet.
     pub(crate) fn keeps_replica(&self) -> bool {
-        !self.0.is_replica_leaving() && self.0.follow().is_ok()
+        (!self.0.is_replica_leaving() || self.0.is_replica_held()) && self.0.follow().is_ok()
+    }
+
+    /// See [`Shard::hold_replica`].
+    pub(crate) fn hold_replica(&self) -> ReplicaHold {
+        self.0.hold_replica()
     }
 
     /// True if this node has a replica that follows another node and keeps up with it.

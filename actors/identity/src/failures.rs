@@ -40,13 +40,14 @@ impl<'a> Failures<'a> {
         let configured = self.configured().await?;
         let tenant = self.tenant.clone();
         let records = self.tenant.read().await?;
+        let now = tenant.node().clock.now();
         let read = move || -> Result<Vec<NamedFailure>, RequestError> {
             let view = tenant.view(&records);
             for (dependency, id) in configured {
                 failures.extend(view.failure_of(dependency, &id)?);
             }
             failures.extend(of_connections(&view)?);
-            failures.extend(view.extension_failures(tenant.node().clock.now())?);
+            failures.extend(view.extension_failures(now)?);
             failures.sort_by_key(|failure| (failure.dependency, failure.organization.is_some()));
             let mut listed = Vec::new();
             for kind in failures.chunk_by(|one, other| one.dependency == other.dependency) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use http::header::{ACCEPT, CACHE_CONTROL};
 use http::{HeaderMap, StatusCode};
 use janua_actors::error::RequestError;
+use janua_actors::replica_reads::require_leader;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
@@ -38,6 +39,8 @@ pub(crate) type Documents = Arc<Cache<Key, (Timestamp, Arc<ClientSettings>)>>;
 impl Provider {
     /// Returns the client that the document at a URL describes.
     pub(crate) async fn document_client(&self, url: &str) -> Result<Client, OAuthError> {
+        // All nodes must use the same version of a document.
+        require_leader()?;
         let cache = &self.shared.documents;
         let key = (self.tenant.number(), url.to_owned());
         if let Some((expires, settings)) = cache.get(&key)

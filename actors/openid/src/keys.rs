@@ -6,6 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::retry_if_stale;
+use janua_actors::replica_reads::require_leader;
 use janua_actors::request::context::Context;
 use janua_actors::tokens::algorithm_name;
 use janua_base::ids::TenantNumber;
@@ -117,6 +118,7 @@ impl Provider {
         if let Some(keys) = self.read_keys(number).await? {
             return Ok(keys);
         }
+        require_leader()?;
         let rs256 = self.tenant.generate_key(Algorithm::RS256, number).await?;
         let es256 = self.tenant.generate_key(Algorithm::ES256, number).await?;
         self.tenant.propose(&Context::system(), AddKeys(IssuerKeys { rs256, es256 })).await?;

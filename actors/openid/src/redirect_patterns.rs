@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use janua_actors::replica_reads::leave_to_leader;
 use janua_base::ids::TenantNumber;
 use janua_openid_state::{Client, ClientId, ClientSettings};
 use janua_services::outbound::is_loopback;
@@ -61,8 +62,9 @@ impl Provider {
         self.shared.refused_uris.insert((self.tenant.number(), client.id), uris);
     }
 
-    /// The URIs that this node has recently refused, and would still refuse. Any visitor can add one.
+    /// The URIs that the leader has recently refused, and would still refuse. Any visitor can add one.
     pub fn refused_uris(&self, client: &Client) -> Vec<String> {
+        leave_to_leader();
         let known = self.shared.refused_uris.get(&(self.tenant.number(), client.id));
         let mut uris = known.unwrap_or_default();
         uris.retain(|uri| {

@@ -29,7 +29,7 @@ use self::budgets::Charge;
 pub(crate) use self::capacity::{Capacity, Grant};
 pub(crate) use self::queue::WriteQueue;
 use crate::error::RequestError;
-use crate::replica_reads::scope;
+use crate::replica_reads::require_leader;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::{Mailbox, TenantMessage};
@@ -153,9 +153,7 @@ impl Mailbox {
         mut proposal: Box<Proposal>,
         ticket: Ticket,
     ) -> Result<Outcome, RequestError> {
-        if scope::covers(self.shard.id()) {
-            return Err(self.shard.not_leader());
-        }
+        require_leader()?;
         let command = registry().command(&proposal.command.name)?;
         let class = command.class;
         let principal = proposal.authorization.principal;

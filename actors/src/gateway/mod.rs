@@ -56,7 +56,7 @@ use crate::runtime::LocalNode;
 use crate::{mail, session};
 
 /// Time for the last replies to be transmitted.
-const DRAIN_DELAY: Duration = Duration::from_millis(20);
+const DRAIN_DELAY: Duration = Duration::from_millis(100);
 
 /// Time after which a peer that does not respond counts as lost.
 const LOST: Duration = Duration::from_millis(1_500);
@@ -166,14 +166,14 @@ impl Gateway {
     /// Returns when all calls of other nodes are complete, or after this time.
     pub async fn finish(&self, within: Duration) {
         let mut active_calls = self.0.active_calls.subscribe();
-        if *active_calls.borrow_and_update() == 0 {
+        if !self.has_peers() {
             return;
         }
         let finished = active_calls.wait_for(|count| *count == 0);
         if tokio::time::timeout(within, finished).await.is_err() {
             tracing::warn!("cancelling unfinished calls of other nodes");
         }
-        // Leave time for the last replies to be transmitted.
+        // A call ends when its reply is queued, so the last replies may still be on their way.
         tokio::time::sleep(DRAIN_DELAY + self.max_round_trip()).await;
     }
 

@@ -21,6 +21,7 @@ use super::CallError;
 use super::frame::Kind;
 use crate::admission::Ticket;
 use crate::error::RequestError;
+use crate::replica_reads::require_leader;
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
 use crate::shard::{ShardHandle, answers_for};
@@ -115,6 +116,7 @@ impl LocalNode {
         proposal: &Proposal,
         ticket: Ticket,
     ) -> Result<Outcome, RequestError> {
+        require_leader()?;
         let deadline = Instant::now() + TIMEOUT;
         let mut contacted = BTreeSet::new();
         loop {

@@ -17,6 +17,7 @@ use tokio::time::timeout;
 
 use crate::gateway::Kind;
 use crate::outbox::OutboxSenderMessage;
+use crate::replica_reads::leave_to_leader;
 use crate::runtime::{LocalNode, Runtime};
 
 /// Time limit for the report of another node.
@@ -107,7 +108,10 @@ impl MailHealth {
 impl Runtime {
     /// False if the last attempt of this node to reach the mail server has failed; `None` without a mail server.
     pub fn is_mail_server_working(&self) -> Option<bool> {
-        self.node().mail.relay.as_ref().map(|_| self.node().mail_health.warning().is_none())
+        self.node().mail.relay.as_ref()?;
+        // The leader of a tenant sends its mails.
+        leave_to_leader();
+        Some(self.node().mail_health.warning().is_none())
     }
 
     /// Returns the state of mail delivery at all nodes that respond.

@@ -123,11 +123,13 @@ impl LocalNode {
     pub(crate) async fn request_read_index(
         self: &Arc<Self>,
         shard: ShardId,
-        count: Option<Vec<u8>>,
+        count: Option<(TenantNumber, Vec<u8>)>,
     ) -> Option<ReadIndex> {
         let (sender, reply) = oneshot::channel();
         self.add_to_batch(shard, |batch| {
             if batch.waiting.len() < MAX_BATCH {
+                let (tenant, count) = count.unzip();
+                batch.request.tenants.extend(tenant);
                 batch.request.counts.push(count);
                 batch.waiting.push(sender);
             }

@@ -1,6 +1,8 @@
 //! The leader's part of reads at replicas: one lease check for a whole batch, and one rate-limit
 //! count for each of its requests. The leader reads no record for them.
 
+use std::collections::BTreeSet;
+
 use janua_base::codec;
 use janua_base::ids::{ApiKeyId, ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
@@ -14,6 +16,8 @@ use crate::runtime::Runtime;
 pub(super) struct Request {
     /// One item for each request: its encoded count, or `None` if it was counted before.
     pub counts: Vec<Option<Vec<u8>>>,
+    /// The tenants of these requests. The leader renews the signing keys only of tenants that are in use.
+    pub tenants: BTreeSet<TenantNumber>,
     /// Activity of sessions that the replica has accepted.
     pub activity: Vec<(TenantNumber, Activity)>,
     /// Last uses of API keys.
@@ -53,6 +57,9 @@ impl Runtime {
     ) -> Option<Vec<u8>> {
         let (shard, visible, request): ShardRequest = codec::decode(message).ok()?;
         let node = self.node();
+        for number in request.tenants {
+            drop(self.tenant(number).await);
+        }
         for (number, activity) in request.activity {
             if let Ok(Some(tenant)) = self.tenant(number).await {
                 tenant.record_activity(activity);

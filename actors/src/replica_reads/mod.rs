@@ -9,14 +9,16 @@ mod leader;
 pub(crate) mod scope;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use janua_base::ids::ShardId;
+use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::View;
 
 pub(crate) use self::batches::ReadBatches;
 use self::scope::Scope;
+pub use self::scope::{is_at_replica, leave_to_leader, require_leader};
 use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
 
@@ -48,7 +50,9 @@ impl Runtime {
         let node = self.node();
         let shard = node.shards.get(shard).filter(|shard| shard.can_serve_as_replica())?;
         let position = shard.applied_position();
-        let scope = Scope { shard: shard.id(), records: shard.follow().ok()?, leader_time: None };
+        let records = shard.follow().ok()?;
+        let scope =
+            Scope { shard: shard.id(), records, leader_time: None, needs_leader: Arc::default() };
         Some(ReplicaRead { node, shard, scope, position })
     }
 }
@@ -74,9 +78,14 @@ impl ReplicaRead<'_> {
         self.scope.clone().enter(work)
     }
 
-    /// Requests the commit position. The leader passes `count` to its rate limits.
-    pub async fn request_index(&self, count: Vec<u8>) -> Option<ReadIndex> {
-        self.node.request_read_index(self.shard(), Some(count)).await
+    /// True if the use cases so far have needed the leader. Their results are then void.
+    pub fn needs_leader(&self) -> bool {
+        self.scope.needs_leader.load(Ordering::Acquire)
+    }
+
+    /// Requests the commit position. The leader passes the count to its rate limits, and notes the use of its tenant.
+    pub async fn request_index(&self, count: Option<(TenantNumber, Vec<u8>)>) -> Option<ReadIndex> {
+        self.node.request_read_index(self.shard(), count).await
     }
 
     /// True if the reads so far may have missed entries of this position.

@@ -1,6 +1,12 @@
 //! Scope of a read at a replica. It is stored in the task's context, so that use cases need no
-//! parameter for it. Within it, the shard returns the records of the replica and rejects proposals,
-//! the clock returns the leader's time, and activity is reported to the leader.
+//! parameter for it. Within it, the shard returns the records of the replica, the clock returns the leader's
+//! time, and activity is reported to the leader.
+//!
+//! Invariant: whatever needs the leader marks the scope: each proposal, and each use of the leader's memory. The request
+//! is then forwarded, even if its handler has ignored the error. No write on the side can therefore get lost.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use janua_base::dependencies;
 use janua_base::ids::ShardId;
@@ -9,6 +15,7 @@ use janua_engine::View;
 use janua_services::clock::{Clock, SharedClock};
 use janua_state::identity::users::Activity;
 
+use crate::error::{NotLeader, RequestError};
 use crate::tenant::TenantRef;
 
 tokio::task_local! {
@@ -22,12 +29,34 @@ pub(super) struct Scope {
     pub records: View,
     /// `None` until the replica has reached the commit position.
     pub leader_time: Option<Timestamp>,
+    pub needs_leader: Arc<AtomicBool>,
 }
 
 impl Scope {
     pub fn enter<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
         SCOPE.scope(self, work)
     }
+}
+
+/// True if a replica serves the current request.
+pub fn is_at_replica() -> bool {
+    SCOPE.try_with(|_| ()).is_ok()
+}
+
+/// Leaves the current request to the leader, if a replica serves it. Call it before work that the leader would repeat, or
+/// that only the leader can do.
+///
+/// # Errors
+/// `NotLeader` at a replica.
+pub fn require_leader() -> Result<(), RequestError> {
+    leave_to_leader();
+    let shard = SCOPE.try_with(|scope| scope.shard);
+    shard.map_or(Ok(()), |shard| Err(RequestError::NotLeader(NotLeader::to(shard))))
+}
+
+/// Like [`require_leader`], for a function that cannot fail. The replica discards its result.
+pub fn leave_to_leader() {
+    SCOPE.try_with(|scope| scope.needs_leader.store(true, Ordering::Release)).ok();
 }
 
 /// True if the replica of this shard serves the current request.

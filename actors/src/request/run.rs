@@ -4,21 +4,21 @@
 //! replica, and its commands go to the new leader. A second run would see the effects of the first, and answer "This
 //! invitation has ended" to the person who has just accepted it.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_engine::View;
+use janua_engine::{ReplicaHold, View};
 use janua_services::effects::Effects;
 use janua_state::frame::attempt::{Attempt, ClaimRequest};
 use janua_state::frame::command::{EncodedCommand, Rejection};
 use janua_state::frame::idempotency::{IdempotencyKey, Retention};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
-use tokio::sync::watch;
+use tokio::sync::{OwnedRwLockReadGuard, watch};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::context::{Context, Operation};
@@ -26,6 +26,7 @@ use crate::error::RequestError;
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
+use crate::tenant::Mailbox;
 
 /// Time for which a read waits for a leader, and the pause between its attempts.
 const READ_TIMEOUT: Duration = Duration::from_secs(15);
@@ -47,10 +48,18 @@ struct State {
     has_recorded_outcome: AtomicBool,
     /// The number of steps so far, by the hash of their command.
     steps: Mutex<HashMap<[u8; 32], u32>>,
-    /// The tenants in which a later attempt has claimed the request.
-    claimed: Mutex<BTreeSet<TenantNumber>>,
+    /// The tenants that the run has entered.
+    tenants: Mutex<BTreeMap<TenantNumber, Stay>>,
     /// The shards that the run has read at this node's replica.
     replicas: Mutex<BTreeSet<ShardId>>,
+}
+
+/// Keeps a tenant's records on this node: planned moves of the tenant and of the replica wait for its end.
+struct Stay {
+    _replica: ReplicaHold,
+    _lock: OwnedRwLockReadGuard<()>,
+    /// The owner of the lock, which the node removes when nothing refers to it.
+    mailbox: Arc<Mailbox>,
 }
 
 impl fmt::Debug for Run {
@@ -79,12 +88,13 @@ impl Runs {
     }
 }
 
-/// Counts a run for the node's stop, until it is dropped.
-struct Running<'a>(&'a Runs);
+/// Makes stops and moves wait for a run, until it is dropped.
+struct Running<'a>(&'a State);
 
 impl Drop for Running<'_> {
     fn drop(&mut self) {
-        self.0.0.send_modify(|runs| runs.count -= 1);
+        self.0.tenants.lock().clear();
+        self.0.node.runs.0.send_modify(|runs| runs.count -= 1);
     }
 }
 
@@ -97,7 +107,7 @@ impl Run {
             effects: Effects::default(),
             has_recorded_outcome: AtomicBool::new(false),
             steps: Mutex::default(),
-            claimed: Mutex::default(),
+            tenants: Mutex::default(),
             replicas: Mutex::default(),
         }))
     }
@@ -109,7 +119,7 @@ impl Run {
             runs.count += 1;
             runs.last_deadline = runs.last_deadline.max(Some(deadline));
         });
-        let _running = Running(&node.runs);
+        let _running = Running(&self.0);
         let result = self.scope(work).await;
         // A replica may be ahead of its leader, and a later read there must not return older records.
         let replicas = std::mem::take(&mut *self.0.replicas.lock());
@@ -143,6 +153,15 @@ impl Run {
     /// The current run, if it must finish on this node.
     pub(crate) fn bound() -> Option<Self> {
         Self::current().filter(Self::has_effects)
+    }
+
+    /// The current run, if it reads a shard at this node's replica once another node leads.
+    ///
+    /// Decision: this begins before the first effect. A handler may turn any failed read into a refusal, such as "invalid token".
+    pub(crate) fn reading(shard: ShardId) -> Option<Self> {
+        let has_entered =
+            |run: &Self| run.0.tenants.lock().values().any(|stay| stay.mailbox.shard.id() == shard);
+        Self::current().filter(|run| run.has_effects() || has_entered(run))
     }
 
     /// True if the run may have written, or has called another system.
@@ -198,19 +217,31 @@ impl Run {
         }
     }
 
-    /// Claims the current request in a tenant, if an earlier attempt may have written there. The caller reads the tenant
-    /// only afterwards.
-    pub(crate) async fn claim(tenant: TenantNumber) -> Result<(), RequestError> {
-        let is_due =
-            |run: &Self| run.0.attempt.number > 0 && !run.0.claimed.lock().contains(&tenant);
-        match Self::current().filter(is_due) {
+    /// Enters a tenant for the current request. The caller reads the tenant only afterwards.
+    pub(crate) async fn enter(tenant: TenantNumber) -> Result<(), RequestError> {
+        match Self::current().filter(|run| !run.0.tenants.lock().contains_key(&tenant)) {
             // Boxed to keep the futures of all requests small.
-            Some(run) => Box::pin(run.propose_claim(tenant)).await,
+            Some(run) => Box::pin(run.begin_stay(tenant)).await,
             None => Ok(()),
         }
     }
 
-    async fn propose_claim(&self, tenant: TenantNumber) -> Result<(), RequestError> {
+    async fn begin_stay(&self, tenant: TenantNumber) -> Result<(), RequestError> {
+        let node = &self.0.node;
+        let shard = node.shards.of(tenant);
+        let replica = shard.hold_replica();
+        let mailbox = node.mailboxes.of(shard, tenant);
+        let lock = mailbox.runs.clone().read_owned().await;
+        if self.0.attempt.number > 0 {
+            self.claim(tenant).await?;
+        }
+        let stay = Stay { _replica: replica, _lock: lock, mailbox };
+        self.0.tenants.lock().insert(tenant, stay);
+        Ok(())
+    }
+
+    /// Claims the request in a tenant, where an earlier attempt may have written.
+    async fn claim(&self, tenant: TenantNumber) -> Result<(), RequestError> {
         let claim = ClaimRequest(self.0.attempt);
         match self.0.node.propose_anywhere(tenant, &Context::system(), &claim).await {
             Ok(true) => self.0.effects.refuse(),
@@ -218,7 +249,6 @@ impl Run {
             Ok(false) | Err(RequestError::Rejected(Rejection::NotFound, _)) => {}
             Err(error) => return Err(error),
         }
-        self.0.claimed.lock().insert(tenant);
         Ok(())
     }
 

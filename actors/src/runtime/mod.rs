@@ -369,7 +369,7 @@ impl Runtime {
         number: TenantNumber,
     ) -> Result<Option<TenantRef>, RequestError> {
         self.require_leadership(number)?;
-        Run::claim(number).await?;
+        Run::enter(number).await?;
         let known = self.0.tenants.get(&number).map(|found| found.clone());
         let tenant = match known {
             Some(found) => found,

@@ -16,6 +16,7 @@ use tokio::sync::oneshot;
 
 use super::{TenantMessage, TenantRef};
 use crate::error::RequestError;
+use crate::replica_reads::require_leader;
 use crate::request::run::Run;
 
 /// Maximum number of requests of a tenant that wait for its permits.
@@ -147,6 +148,7 @@ impl TenantRef {
     /// Waits for a permit of `key`, which admits `max` requests at the same time.
     pub fn enter(&self, key: LimitKey, max: usize) -> BoxFuture<'_, Result<Permit, RequestError>> {
         Box::pin(async move {
+            require_leader()?;
             let sender = crate::request::payer::current().0;
             loop {
                 let asked = self.mailbox().actor_id();

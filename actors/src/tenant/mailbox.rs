@@ -33,6 +33,8 @@ pub(crate) struct Mailboxes {
 pub(crate) struct Mailbox {
     pub tenant: TenantNumber,
     pub shard: ShardHandle,
+    /// The runs in the tenant share this lock. Its move takes it alone, and so waits for them.
+    pub runs: Arc<tokio::sync::RwLock<()>>,
     /// A failed actor remains here until its restart, so that no read waits for it.
     actor: RwLock<Option<ActorRef<TenantMessage>>>,
     replaced: Notify,
@@ -47,7 +49,7 @@ impl Mailboxes {
             let supervisor = self.supervisor.clone();
             let actor = RwLock::default();
             let replaced = Notify::new();
-            Arc::new(Mailbox { tenant, shard, actor, replaced, supervisor })
+            Arc::new(Mailbox { tenant, shard, runs: Arc::default(), actor, replaced, supervisor })
         };
         self.all.entry((shard.id(), tenant)).or_insert_with(create).clone()
     }

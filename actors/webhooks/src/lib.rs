@@ -20,6 +20,7 @@ use dashmap::DashMap;
 use futures::future::BoxFuture;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{Extension, ExtensionFactory};
+use janua_actors::replica_reads::leave_to_leader;
 use janua_actors::runtime::LocalNode;
 use janua_actors::tenant::TenantRef;
 use janua_base::rate::{Counter, Rate};
@@ -99,8 +100,9 @@ impl Webhooks {
         self.tenant.node().clock.now()
     }
 
-    /// Writes the progress of the tenant's webhooks.
+    /// Writes the progress of the tenant's webhooks, which is in the memory of its leader.
     async fn flush(&self) {
+        leave_to_leader();
         self.deliveries.reports.flush(self.tenant.node(), self.tenant.shard()).await;
     }
 

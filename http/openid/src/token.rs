@@ -1,6 +1,6 @@
 //! The endpoints at which a client obtains, inspects and revokes tokens.
 
-use http::StatusCode;
+use http::{HeaderMap, StatusCode};
 use janua_actors::request::context::Context;
 use janua_base::dependencies;
 use janua_http::call::Call;
@@ -27,7 +27,8 @@ const SUBJECT_TYPES: [&str; 2] = [ACCESS_TOKEN_TYPE, "urn:ietf:params:oauth:toke
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
-        post("/tenants/{tenantId}/oauth/token", Access::Client, LIMIT, token),
+        post("/tenants/{tenantId}/oauth/token", Access::Client, LIMIT, token)
+            .reads_if(is_client_credentials_with_secret),
         post("/tenants/{tenantId}/oauth/device_authorization", Access::Client, LIMIT, start_device),
         post("/tenants/{tenantId}/oauth/introspect", Access::Client, LIMIT, introspect)
             .token_check(),
@@ -38,6 +39,15 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             revoke,
         ),
     ]
+}
+
+/// True for the only token request that changes nothing. An assertion and a DPoP proof are stored, so that they work once.
+fn is_client_credentials_with_secret(headers: &HeaderMap, body: &[u8]) -> bool {
+    !headers.contains_key("dpop")
+        && Parameters::parse(body).is_ok_and(|form| {
+            form.get("grant_type") == Some(GrantType::ClientCredentials.name())
+                && form.get("client_assertion").is_none()
+        })
 }
 
 /// A successful response (RFC 6749 §5.1).

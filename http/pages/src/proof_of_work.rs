@@ -19,7 +19,7 @@ const PATH: &str = "/ui/challenge";
 
 /// The endpoint of the challenges.
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![post(PATH, Access::Public, Limit::Api, issue)]
+    vec![post(PATH, Access::Public, Limit::Api, issue).reads()]
 }
 
 /// Request for a challenge.

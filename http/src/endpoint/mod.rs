@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::{self, BoxFuture, FutureExt};
-use http::{Method, StatusCode};
+use http::{HeaderMap, Method, StatusCode};
 use janua_actors::session::Usage;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantNumber;
@@ -62,6 +62,9 @@ type PendingResponse = BoxFuture<'static, Result<Response, Error>>;
 
 /// Decodes the input of a request, and returns the future of its handler. Each endpoint compiles only this part.
 type Handler = Arc<dyn Fn(Call, &[u8]) -> Result<PendingResponse, Error> + Send + Sync>;
+
+/// Returns true if a request with these headers and this body changes nothing.
+pub type IsRead = fn(&HeaderMap, &[u8]) -> bool;
 
 /// A declared endpoint.
 pub struct Endpoint {
@@ -111,7 +114,9 @@ pub struct Endpoint {
     pub needs_recent_login: bool,
     /// The effect of a request on the activity of its session.
     pub usage: Usage,
-    /// True if a replica may answer instead of the leader, and a response may be cached.
+    /// The function that recognizes the requests that change nothing, unless the method says so.
+    is_read: Option<IsRead>,
+    /// True if a response may be cached.
     pub is_token_check: bool,
     /// True if only [`Listener::Internal`](crate::app::Listener::Internal) serves the endpoint.
     pub is_internal: bool,
@@ -202,6 +207,7 @@ impl Endpoint {
             idempotent: false,
             allows_restricted_session: false,
             usage: Usage::Activity,
+            is_read: None,
             is_token_check: false,
             is_internal: false,
             allows_trailing_slash: false,
@@ -273,7 +279,12 @@ impl Endpoint {
 
     /// Declares a `POST` that only reads.
     pub fn reads(self) -> Self {
-        Self { idempotent: true, needs_recent_login: false, ..self }
+        Self { idempotent: true, needs_recent_login: false, ..self.reads_if(|_, _| true) }
+    }
+
+    /// Declares a `POST` of which some requests only read.
+    pub fn reads_if(self, is_read: IsRead) -> Self {
+        Self { is_read: Some(is_read), ..self }
     }
 
     /// Replaces the default of [`Self::needs_recent_login`].
@@ -297,11 +308,10 @@ impl Endpoint {
         self
     }
 
-    /// Lets every replica answer, and caches a success. The handler only reads its tenant's records and the headers of
+    /// Caches a success. The handler only reads its tenant's records and the headers of
     /// `checks/key.rs`. It may run twice, or not at all.
-    pub fn token_check(mut self) -> Self {
-        self.is_token_check = true;
-        self
+    pub fn token_check(self) -> Self {
+        Self { is_token_check: true, ..self.reads_if(|_, _| true) }
     }
 
     /// Declares the party for which the requests count.
@@ -360,10 +370,29 @@ impl Endpoint {
         self.consumes_token || !self.method.is_safe()
     }
 
-    /// True if a second run of a request could repeat an effect, or see that of the first run. An import continues on its
-    /// node anyway, because its body arrives once.
+    /// Returns the function that selects the requests for a replica; `None` if the leader answers all.
+    ///
+    /// Decision: the operator's endpoints stay at the leader, because they report on work in its memory, such as backups.
+    pub fn reads_at_replica(&self) -> Option<IsRead> {
+        let is_read = if self.changes() { self.is_read? } else { |_: &HeaderMap, _: &[u8]| true };
+        (!self.is_administrative()).then_some(is_read)
+    }
+
+    /// True if a second run of a request could repeat an effect, or see that of the first run. A navigation may write
+    /// although it is a `GET`, such as a logout. An import continues on its node anyway, because its body arrives once.
     pub(crate) fn runs_once(&self) -> bool {
-        self.changes() && !self.idempotent && !self.is_token_check && !self.takes_lines
+        (self.changes() || self.is_navigation())
+            && !self.idempotent
+            && !self.is_token_check
+            && !self.takes_lines
+    }
+
+    /// True if a browser opens the endpoint with the cookies of a tenant.
+    pub(crate) fn is_navigation(&self) -> bool {
+        (self.uses_flow_cookie || self.protocol.serves_pages())
+            && self.access != Access::Service
+            && !self.is_of_console()
+            && !self.is_internal
     }
 
     /// True if the endpoint belongs on the separate admin listener, if one is configured.

@@ -2,7 +2,7 @@
 //! another node leads the required shard, the whole request is forwarded to that node. It runs the
 //! same pipeline and returns the response.
 //!
-//! A replica answers some reads itself (`replica`).
+//! A node with a replica answers reads itself (`replica`).
 //!
 //! Decision: an endpoint does not declare its leader. The runtime returns an error for a
 //! tenant with a leader on another node. The caller's authentication or the handler then stops, and
@@ -18,6 +18,7 @@
 
 mod codec;
 mod kept;
+mod loss;
 mod replica;
 mod worker;
 
@@ -50,6 +51,7 @@ use crate::streams::event_stream;
 pub(crate) use worker::ForwardedRequestHandler;
 
 use codec::Reply;
+use loss::SimulatedLoss;
 
 /// Maximum time for a response from the former leader after a new leader was elected.
 const GRACE: Duration = Duration::from_millis(100);
@@ -108,6 +110,7 @@ pub(crate) struct LeaderForwarder<'b, 'a, B> {
     started: Instant,
     deadline: Instant,
     search: Search,
+    loss: SimulatedLoss,
 }
 
 /// State of the search for the leader of a shard.
@@ -144,20 +147,18 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
         times: Range<Instant>,
     ) -> Self {
         let Range { start: started, end: deadline } = times;
-        let search = Search::default();
-        Self { app: request.app, request, body, progress, target, started, deadline, search }
+        let (search, loss) = Default::default();
+        Self { app: request.app, request, body, progress, target, started, deadline, search, loss }
     }
 
     /// Forwards the request to the leader of the required shard, until a node responds or the
     /// deadline passes. This node's replica has the first attempt.
-    pub async fn run(mut self, reason: RetryReason) -> (Response, Target<'a>) {
-        if let RetryReason::NotLeader(NotLeader { shard, credentials }) = reason {
-            self.progress.add_credentials(credentials);
-            let deadline = self.deadline;
-            if let Ok(Some(response)) = timeout_at(deadline, self.answer_from_replica(shard)).await
-            {
-                return (response, self.target);
-            }
+    pub async fn run(mut self, mut reason: RetryReason) -> (Response, Target<'a>) {
+        if let RetryReason::NotLeader(wanted) = &mut reason
+            && let Ok(Some(response)) =
+                timeout_at(self.deadline, self.answer_from_replica(wanted)).await
+        {
+            return (response, self.target);
         }
         let mut retry = Retry::local(reason);
         let mut pause = Duration::ZERO;
@@ -285,7 +286,8 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
                     let mut body = OutgoingBody(self.body, settings);
                     gateway.forward_chunks(peer, head, &mut body, left).await
                 } else {
-                    match (gateway.forward(peer, head, body, left).await, reply_id) {
+                    let replied = gateway.forward(peer, head, body, left).await;
+                    match (self.loss.apply(replied), reply_id) {
                         (Err(CallError::Unknown), Some(id)) => {
                             fetch_again(gateway, peer, id, deadline).await
                         }
@@ -318,7 +320,6 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             Ok(Some(Reply::OutcomeUnknown(shard))) => {
                 retry(RetryReason::OutcomeUnknown(shard), None)
             }
-            Ok(Some(Reply::NotKept)) => retry(RetryReason::OutcomeUnknown(shard), None),
             Ok(None) => {
                 tracing::warn!(node = gateway.name_of(peer), "a node could not read a request");
                 Err(leaderless().into())
@@ -330,10 +331,12 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             Err(CallError::Unreachable) => {
                 retry(RetryReason::NotLeader(NotLeader::to(shard)), None)
             }
-            Err(CallError::Unknown) if !self.changes() => {
+            Err(CallError::Unknown) | Ok(Some(Reply::NotKept)) if !self.changes() => {
                 retry(RetryReason::NotLeader(NotLeader::to(shard)), None)
             }
-            Err(CallError::Unknown) => retry(RetryReason::OutcomeUnknown(shard), None),
+            Err(CallError::Unknown) | Ok(Some(Reply::NotKept)) => {
+                retry(RetryReason::OutcomeUnknown(shard), None)
+            }
         }
     }
 

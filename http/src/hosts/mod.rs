@@ -28,7 +28,7 @@ pub(crate) use self::redirect::replaced_host_page;
 use crate::app::{App, Listener};
 use crate::caller::console::CONSOLE;
 use crate::caller::{Caller, Claims, TENANT_ID};
-use crate::endpoint::{Access, Endpoint, is_administrative};
+use crate::endpoint::{Endpoint, is_administrative};
 use crate::error::{Code, Error};
 use crate::request::request_head::RequestHead;
 use crate::response::output::Response;
@@ -102,7 +102,7 @@ impl Site {
     /// Invariant: with several tenants, only a known host serves pages. The visitor of a released host, or of a proxy that
     /// replaces `Host`, would otherwise enter a password on the page of the default tenant, whose hook can receive it.
     pub fn is_misdirected(&self, app: &App, endpoint: &Endpoint, request: &RequestHead) -> bool {
-        if !is_navigation(endpoint)
+        if !endpoint.is_navigation()
             || endpoint.serves_backends
             || request.listener != Listener::Public
         {
@@ -234,7 +234,9 @@ fn select(host: &TenantHost, endpoint: Option<&Endpoint>, head: &mut Parts) -> R
     head.headers.insert(TENANT_ID, value(host.id.as_str())?);
     // This host has no console, so its cookie is no credential here.
     head.headers.remove(CONSOLE);
-    if let Some(authority) = head.uri.authority().filter(|_| endpoint.is_some_and(is_navigation)) {
+    if let Some(authority) =
+        head.uri.authority().filter(|_| endpoint.is_some_and(Endpoint::is_navigation))
+    {
         // A forwarded request has no authority in its target.
         head.headers.entry(HOST).or_insert(value(authority.as_str())?);
     }
@@ -255,14 +257,6 @@ fn secure_cookies(headers: &mut HeaderMap) {
             *line = secure;
         }
     }
-}
-
-/// True if a browser opens the endpoint with the cookies of a tenant.
-pub(crate) fn is_navigation(endpoint: &Endpoint) -> bool {
-    (endpoint.uses_flow_cookie || endpoint.protocol.serves_pages())
-        && endpoint.access != Access::Service
-        && !endpoint.is_of_console()
-        && !endpoint.is_internal
 }
 
 /// Returns the redirect for a navigation to a tenant that has another host.

@@ -25,6 +25,11 @@ pub enum Limit {
 }
 
 impl Limit {
+    /// True if a request continues beyond the limit.
+    pub(crate) fn is_of_revocation(self) -> bool {
+        matches!(self, Self::Revocation | Self::ClientRevocation(_))
+    }
+
     /// Name of the limit in messages between nodes.
     pub(crate) fn name(self) -> &'static str {
         match self {

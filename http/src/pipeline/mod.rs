@@ -15,9 +15,9 @@
 //! A token check that this node has answered before comes from the cache. It skips steps 2 to 6, except for the count, so a
 //! new check in `access` does not run for it: the cached answer must depend on the records that the check reads.
 //!
-//! Any step may find that another node leads the shard that it needs. The whole request is then forwarded, and that node
-//! makes its own attempt. Only `Progress` travels with it, so that the request is counted once. After its
-//! first write, a request stays on its node (`once`).
+//! Any step may find that another node leads the shard that it needs. A read then makes a second attempt on this node's
+//! replica. Any other request is forwarded as a whole, and the leader makes its own attempt. Only `Progress` travels with
+//! it, so that the request is counted once. After its first write, a request stays on its node (`once`).
 
 mod arrival;
 mod departure;
@@ -68,7 +68,7 @@ where
         attempt(&request, &mut body, &mut progress, arrival.deadline).await;
     let (response, target) = match result {
         Ok(answer) => (answer.response, target),
-        // Another node leads the shard: a replica answers a token check, and all else is forwarded.
+        // Another node leads the shard: a replica answers a read, and all else is forwarded.
         Err(reason) => {
             let times = arrival.started..arrival.deadline;
             let forwarder = LeaderForwarder::new(&request, &mut body, progress, target, times);

@@ -34,7 +34,6 @@ use crate::response::output::Response;
 pub(crate) const ORGANIZATION_ID: HeaderName = HeaderName::from_static("x-organization-id");
 
 /// The result of a successful access check.
-#[expect(clippy::large_enum_variant, reason = "a box would add an allocation to each request")]
 pub(crate) enum Decision<'a> {
     Granted(Authorized<'a>),
     /// A browser must open the page at the tenant's own host, which has its cookies.
@@ -68,7 +67,7 @@ pub(crate) async fn check<'a>(
         dependencies::forbid_reuse();
     }
     issuer_path::check(&head.headers, caller).await?;
-    if hosts::is_navigation(endpoint)
+    if endpoint.is_navigation()
         && let Some(redirect) = Box::pin(redirect_to_tenant(route, caller, progress)).await?
     {
         return Ok(Decision::AtOtherHost(redirect));
@@ -116,7 +115,7 @@ impl<'a> Authorized<'a> {
             authorization: self.authorization,
             is_foreign: route.is_foreign(),
             is_from_backend: caller.is_server() && client == head.client,
-            caller,
+            caller: *caller,
             allows_impersonation: endpoint.allows_impersonation,
             is_head: head.method == Method::HEAD,
             query: head.uri.query().unwrap_or_default().to_owned(),

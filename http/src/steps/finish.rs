@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use janua_actors::replica_reads::is_at_replica;
 use janua_actors::tenant::TenantRef;
 
 use super::route::EarlyResult;
@@ -78,9 +79,10 @@ pub(crate) async fn respond<'a>(
         }
     }
     let tenant = findings.named.get().cloned().unwrap_or(findings.tenant);
+    // A replica counts its answer once it is valid.
     if let Some(tenant) = &tenant
         && result.is_ok()
-        && progress.count != Count::Probe
+        && !is_at_replica()
     {
         tenant.count_request();
     }

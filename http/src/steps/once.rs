@@ -1,6 +1,7 @@
 //! The rule that a request takes effect once, and that its answer is true. It surrounds the steps of each request that
 //! changes something in a cluster. A single node never starts a request again.
 
+use janua_actors::replica_reads::is_at_replica;
 use janua_actors::request::run::Run;
 
 use super::route::Route;
@@ -12,7 +13,7 @@ pub(crate) fn run_of(
     Route { request, endpoint, .. }: &Route<'_>,
     progress: &Progress,
 ) -> Option<Run> {
-    let operation = request.head.operation.filter(|_| endpoint.runs_once())?;
+    let operation = request.head.operation.filter(|_| endpoint.runs_once() && !is_at_replica())?;
     Some(Run::new(request.app.runtime().ok()?.node().clone(), operation, progress.attempt))
 }
 

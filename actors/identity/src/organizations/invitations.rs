@@ -172,9 +172,9 @@ impl<'a> Invitations<'a> {
     ) -> Result<Page<Invitation>, RequestError> {
         let records = self.tenant.read().await?;
         let tenant = self.tenant.clone();
+        let now = tenant.node().clock.now();
         self.tenant
             .scan(self.tenant.payer(Some(organization)), move || {
-                let now = tenant.node().clock.now();
                 let view = tenant.view(&records);
                 let filter = filter.resolve(&view)?;
                 let is_listed = |invitation: &Invitation| {

@@ -177,7 +177,11 @@ impl UpstreamLogins<'_> {
             self.requires_issuer(context, provider, callback).await?;
         }
         let page = self.page(&provider, Some(&flow.return_to)).await;
-        let page = page.map_err(|_| Rejection::InvalidToken)?;
+        let page = page.map_err(|error| match error {
+            // The page is no longer listed.
+            RequestError::Rejected(Rejection::InvalidInput, _) => Rejection::InvalidToken.into(),
+            error => error,
+        })?;
         let page_state = flow.page_state.clone();
         let context = &with_pending_request(context, page_state.as_deref().unwrap_or_default());
         let claimed = ClaimedFlow { provider: &provider, flow, state: &callback.state, claim };

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use janua_actors::error::RequestError;
 use janua_actors::proposal::text;
+use janua_actors::replica_reads::require_leader;
 use janua_actors::request::context::Context;
 use janua_actors::request::payer;
 use janua_actors::tenant::TenantRef;
@@ -46,6 +47,7 @@ impl UpstreamLogins<'_> {
             && first.tokens.expires.is_some_and(|end| end <= clock.now().after(MIN_LIFETIME));
         let mut stored = first.clone();
         while is_due && stored.tokens == first.tokens {
+            require_leader()?;
             if stored.refreshes != first.refreshes {
                 return Err(RequestError::unavailable(format!(
                     "the refresh at {provider} has failed"

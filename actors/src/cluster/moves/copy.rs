@@ -20,6 +20,7 @@ use tokio::time::timeout;
 
 use super::{Progress, STEP_BYTES, STEP_RECORDS, Task};
 use crate::error::RequestError;
+use crate::shard::ShardHandle;
 
 /// Maximum number of rounds that send changes before a freeze.
 const MAX_ROUNDS: usize = 10;
@@ -53,11 +54,18 @@ impl Task {
         let mut attempt =
             Attempt { task: self, to, generation: residence.generation + 1, steps: 0 };
         attempt.send_all(residence).await?;
-        loop {
+        let mailbox = self.node.mailboxes.of(&self.shard, self.tenant);
+        let _pause = loop {
             for _ in 0..MAX_ROUNDS {
                 if attempt.send_changes().await? <= STEP_RECORDS {
                     break;
                 }
+            }
+            // A request that has had an effect must finish on this node, which needs a replica of the tenant's shard.
+            let mut pause = None;
+            if !self.node.shards.get(to).is_some_and(ShardHandle::keeps_replica) {
+                pause = Some(mailbox.runs.write().await);
+                attempt.send_changes().await?;
             }
             // The progress of deliveries moves with the tenant.
             for extension in self.node.extensions() {
@@ -68,14 +76,14 @@ impl Task {
             let mut rest = pin!(attempt.send_changes());
             let sent = timeout(self.node.extend_limit(MAX_FREEZE), &mut rest).await;
             if matches!(sent, Ok(Ok(_))) {
-                break;
+                break pause;
             }
             residence = self.advance(residence, residence.generation, leaving(false)).await?;
             match sent {
                 Ok(result) => result?,
                 Err(_) => rest.await?,
             };
-        }
+        };
         if self.dispute(to).is_some() {
             return self.advance(residence, residence.generation, leaving(false)).await;
         }

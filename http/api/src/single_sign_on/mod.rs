@@ -36,6 +36,7 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
         post("/auth/sso/discover", Access::Public, Limit::Api, discover)
+            .reads()
             .describes("Find the identity provider with which the owner of an address signs in"),
         get("/auth/sso/{connectionId}", Access::Public, Limit::SingleSignOn, start)
             .uses_flow_cookie()

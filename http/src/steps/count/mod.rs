@@ -26,7 +26,7 @@ pub(crate) struct Counted<'a>(Parts<'a>);
 /// The content of a [`Counted`] request.
 pub(super) struct Parts<'a> {
     pub route: Route<'a>,
-    pub caller: Caller,
+    pub caller: Box<Caller>,
     /// The IP address of the request, or of the user for whom a server acts.
     pub client: IpAddr,
     /// Time until the limit permits a request, for a revocation that continues beyond it.
@@ -47,15 +47,15 @@ pub(crate) async fn take<'a, B: Stream>(
     progress: &mut Progress,
     findings: &mut Findings,
 ) -> Result<Counted<'a>, Error> {
-    if progress.count == Count::Pending {
-        let counter = visitors::counter(&identified, body, progress).await;
-        if let Some((limit, subject)) = limit_of(&identified, counter)? {
-            let (status, taken) = identified.route.request.app.limits.take(limit, &subject);
-            progress.count = Count::after(status);
-            match identified.route.endpoint.limit {
-                Limit::Revocation | Limit::ClientRevocation(_) => findings.excess = taken.err(),
-                _ => taken?,
-            }
+    if progress.count == Count::Pending
+        && let Some((limit, subject)) = limit_of(&identified, body, progress).await?
+    {
+        let (status, taken) = identified.route.request.app.limits.take(limit, &subject);
+        progress.count = Count::after(status);
+        if identified.route.endpoint.limit.is_of_revocation() {
+            findings.excess = taken.err();
+        } else {
+            taken?;
         }
     }
     let Identified { route, caller, client } = identified;
@@ -85,10 +85,13 @@ pub(super) fn anonymous(client: IpAddr) -> RateLimitSubject {
 }
 
 /// Returns the limit and the subject of a request; `None` if it is counted later, or on another node.
-fn limit_of(
-    Identified { route, caller, client }: &Identified<'_>,
-    counter: Counter,
+pub(crate) async fn limit_of<B: Stream>(
+    identified: &Identified<'_>,
+    body: &mut RequestBody<B>,
+    progress: &Progress,
 ) -> Result<Option<(Limit, RateLimitSubject)>, Error> {
+    let counter = visitors::counter(identified, body, progress).await;
+    let Identified { route, caller, client } = identified;
     let endpoint = route.endpoint;
     let subject = match caller {
         Ok(caller) => {
