@@ -155,6 +155,8 @@ enum Row {
     FailOver,
     /// Deliveries to 100 webhooks, some of them faulty, while leaders are killed
     ClusterWebhooks,
+    /// Capacity of 3 and 6 nodes for one tenant, against one node
+    Capacity,
     /// Capacity of 6 and 9 nodes for checks and refreshes of 48 tenants, against 3 nodes
     ScaleOut,
     /// Failures, pauses and the latency of other tenants, while a large tenant moves to another shard
@@ -279,6 +281,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::ClusterIdle => rows::cluster::idle::measure(effort, table).await,
         Row::FailOver => rows::cluster::failover::measure(effort, table).await,
         Row::ClusterWebhooks => rows::cluster::webhooks::measure(effort, table).await,
+        Row::Capacity => rows::cluster::capacity::measure(effort, table).await,
         Row::ScaleOut => rows::cluster::scale_out::measure(effort, table).await,
         Row::Move => rows::cluster::moves::measure(effort, table).await,
     }

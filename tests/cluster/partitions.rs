@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use janua_tests::cluster::Cluster;
 use janua_tests::network::Network;
 use janua_tests::node::send;
+use janua_tests::visitor::Visitor;
 use janua_tests::{Session, User, wait};
 use reqwest::Method;
 use serde_json::json;
@@ -69,8 +70,10 @@ async fn a_disconnected_follower_accepts_no_session() {
     cut_off.me().await.expect_ok(200);
     network.isolate(follower);
     // The follower has not noticed the partition yet.
-    let (me, ()) = tokio::join!(cut_off.me(), log_out(&alice.session));
-    assert_eq!(me.status, 503, "{}", me.text);
+    let page = Visitor::open(cluster.node(follower), "/ui/sign-in");
+    let (me, list, page, ()) =
+        tokio::join!(cut_off.me(), cut_off.get("/sessions"), page, log_out(&alice.session));
+    assert_eq!([me.status, list.status, page.page.status], [503; 3], "{}", me.text);
     network.heal();
     let answered = async || Some(cut_off.me().await).filter(|me| me.status != 503);
     wait::until("the follower answers", answered).await.expect_error(401, "session_revoked");

@@ -102,11 +102,27 @@ impl Cluster {
         cluster
     }
 
-    /// Adds a node.
+    /// Adds a node. From the fourth on, the cluster has no read replicas, so that some nodes lack each shard.
     pub async fn add_node(&mut self) -> &Node {
+        if self.nodes.len() == 3 {
+            self.disable_automatic_read_replicas().await;
+        }
         let node = self.next_node().start().await;
         self.nodes.push(node);
         self.nodes.last().expect("a node has just been started")
+    }
+
+    async fn disable_automatic_read_replicas(&self) {
+        wait::until("the cluster has a number of read replicas", async || {
+            for (number, _) in (1..).zip(&self.nodes) {
+                let Some(status) = self.status_from(number).await else { continue };
+                let is_set = status.0["readReplicas"] != "auto"
+                    || self.change(number, json!({ "readReplicas": 0 })).await.status == 200;
+                return is_set.then_some(());
+            }
+            None
+        })
+        .await;
     }
 
     /// Stops the last node, and removes its data.

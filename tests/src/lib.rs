@@ -41,6 +41,7 @@ pub mod network;
 pub mod node;
 pub mod oauth_client;
 pub mod oidc_provider;
+pub mod operations;
 pub mod organizations;
 pub mod partial_request;
 pub mod peak_memory;

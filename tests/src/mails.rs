@@ -22,7 +22,7 @@ pub struct Mail {
 }
 
 impl Mail {
-    fn of(mail: &Value) -> Self {
+    pub(crate) fn of(mail: &Value) -> Self {
         let text = |value: &Value| value.as_str().expect("text").to_owned();
         Self {
             to: text(&mail["to"]),

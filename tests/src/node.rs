@@ -32,6 +32,8 @@ pub struct Node {
     process: tokio::sync::Mutex<Process>,
     keys: Mutex<Keys>,
     setup: Setup,
+    /// The node that `api` reaches instead, in the long run with lost responses.
+    front: Option<Box<Self>>,
     /// The client for its API.
     pub api: Api,
     /// The log of all its runs.
@@ -41,20 +43,30 @@ pub struct Node {
 impl Setup {
     /// Starts the node and waits until it is ready.
     pub async fn start(self) -> Node {
-        let node = self.start_unobserved();
+        let (setup, front) = self.split();
+        let mut node = setup.start_unobserved();
         node.wait_until_ready().await;
+        if let Some(front) = front {
+            let front = front.start_with_log(node.log.clone());
+            front.wait_until_ready().await;
+            node.api = front.api.clone();
+            node.front = Some(Box::new(front));
+        }
         node
     }
 
     /// Starts the node, and does not wait.
-    pub fn start_unobserved(mut self) -> Node {
+    pub fn start_unobserved(self) -> Node {
+        self.start_with_log(Lines::default())
+    }
+
+    fn start_with_log(mut self, log: Lines) -> Node {
         if self.needs_permission() {
             self = self.creates_cluster();
         }
-        let log = Lines::default();
         let process = self.run_with(&[], log.clone());
         let api = Api { base: Arc::default(), http: client(), tenant: None };
-        Node { process: process.into(), keys: Mutex::default(), setup: self, api, log }
+        Node { process: process.into(), keys: Mutex::default(), setup: self, front: None, api, log }
     }
 }
 
@@ -95,7 +107,9 @@ impl Node {
             self.keys.lock().expect("no holder panics").operator = token.into();
         }
         let base = format!("{}://{}", text(&listening["scheme"]), text(&listening["address"]));
-        *self.api.base.write().expect("no holder panics") = base;
+        if self.front.is_none() {
+            *self.api.base.write().expect("no holder panics") = base;
+        }
     }
 
     /// Waits until the node accepts requests.

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
+use crate::cluster::{SECRET, free_address};
 use crate::fault_injection::FaultInjection;
 use crate::process::{Lines, Process};
 use crate::program;
@@ -34,6 +35,10 @@ const TEST_SETTINGS: [(&str, &str); 16] = [
 
 /// The setting with the operator token.
 pub const OPERATOR: &str = "bootstrap.operator_token";
+
+/// The variable with which a debug build loses the first response to each request that it forwards. If the tests themselves
+/// have it, they reach each single node through a second one.
+pub const LOSE_RESPONSES: &str = "LOSE_FORWARDED_RESPONSES";
 
 /// A node before its start.
 pub struct Setup {
@@ -190,6 +195,33 @@ impl Setup {
     pub fn as_shipped(mut self) -> Self {
         self.settings.retain(|(key, _)| key.ends_with(".listen"));
         self
+    }
+
+    /// Splits a single node into a leader, and a second node for its clients that loses responses.
+    ///
+    /// Returns no second node for a test about the process itself: one that selects its files, flags, ports or cluster.
+    pub(crate) fn split(self) -> (Self, Option<Self>) {
+        let is_own = |(key, value): &(String, String)| {
+            (key.starts_with("cluster.") || key.starts_with("tls.") || key.ends_with("listen"))
+                && !TEST_SETTINGS.contains(&(key.as_str(), value.as_str()))
+        };
+        let is_plain = self.data_dir.is_none()
+            && self.flags.is_empty()
+            && self.launcher.is_empty()
+            && self.faults.is_none()
+            && !self.settings.iter().any(is_own);
+        if std::env::var_os(LOSE_RESPONSES).is_none() || !is_plain {
+            return (self, None);
+        }
+        let address = free_address();
+        let leader = self.with("cluster.secret", SECRET).with("cluster.listen", &address);
+        let (settings, variables) = (leader.settings.clone(), leader.variables.clone());
+        let front = Self { settings, variables, ..Self::default() }
+            .with("node.name", "front")
+            .with("cluster.listen", free_address())
+            .with("cluster.join", address)
+            .with_variable(LOSE_RESPONSES, "1");
+        (leader, Some(front))
     }
 
     /// Returns the command-line arguments.

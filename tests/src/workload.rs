@@ -31,6 +31,8 @@ struct WorkloadUser {
     user: User,
     session: Session,
     session_id: String,
+    /// An organization whose only member is the user.
+    organization: String,
     profile: Register,
     validity: Register,
 }
@@ -73,7 +75,8 @@ impl Workload {
             let session_id = session.id().await;
             let profile = Register::default();
             let validity = Register::default();
-            users.push(WorkloadUser { user, session, session_id, profile, validity });
+            let organization = session.creates_organization(&format!("w{seed}-{number}")).await;
+            users.push(WorkloadUser { user, session, session_id, organization, profile, validity });
         }
         let stop = Arc::new(AtomicBool::new(false));
         let mut tasks = JoinSet::new();
@@ -192,6 +195,27 @@ impl WorkloadUser {
         }
     }
 
+    /// Lists the user's sessions. Unlike the profile, this response never comes from a cache.
+    async fn read_sessions(&self, node: &Api) {
+        let valid = self.validity.start_read();
+        let Ok(answer) = send(self.request(node, Method::GET, "/sessions")).await else { return };
+        match answer.status {
+            200 => valid.complete_read(0),
+            401 => valid.complete_read(REVOKED),
+            _ => {}
+        }
+    }
+
+    /// Reads the profile in the list of an organization's members, which no cache contains either.
+    async fn read_members(&self, node: &Api) {
+        let value = self.profile.start_read();
+        let path = format!("/organizations/{}/members", self.organization);
+        let Ok(answer) = send(self.request(node, Method::GET, &path)).await else { return };
+        if answer.status == 200 {
+            value.complete_read(number(answer.data()["members"][0]["firstName"].as_str()));
+        }
+    }
+
     /// Writes the profile with the session.
     async fn write_profile(&self, node: &Api, value: u64) {
         let written = self.profile.start_write(value);
@@ -268,8 +292,13 @@ impl Worker {
                     self.user_state.write_profile(&node, task * 1_000_000 + turn).await;
                     // A stale read is most likely right after a write.
                     let other = self.node();
-                    self.user_state.read_profile(&other).await;
+                    if turn % 2 == 0 {
+                        self.user_state.read_profile(&other).await;
+                    } else {
+                        self.user_state.read_members(&other).await;
+                    }
                 }
+                1 => self.user_state.read_sessions(&node).await,
                 _ => self.user_state.read_profile(&node).await,
             }
             self.pause().await;

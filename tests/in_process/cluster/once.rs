@@ -115,7 +115,9 @@ impl Client {
 
     /// Returns the number of events of a type in the audit log.
     async fn events(&self, event_type: &str) -> usize {
-        let events = self.as_backend(Method::POST, "/audit/events", json!({})).await;
+        let request = Request::post("/audit/events").header("x-api-key", &self.0.secret_key);
+        let request = request.header("content-type", "application/json");
+        let events = send(&self.0.members[1].app, request, "{}").await;
         let events = data(200, events)["events"].clone();
         events.as_array().unwrap().iter().filter(|event| event["eventType"] == event_type).count()
     }

@@ -86,6 +86,8 @@ struct IssuerState {
     tokens: Value,
     refreshes: Vec<String>,
     holds_refreshes: bool,
+    /// Duration of the exchange of a code.
+    delay: Option<Duration>,
 }
 
 /// A running issuer; ended when dropped.
@@ -119,6 +121,9 @@ impl Issuer {
         let server = Server::start(move |base, request| {
             let state = || kept.lock().expect("no holder panics");
             let response = answer(base, &request, &mut state(), &keys);
+            let delay =
+                state().delay.filter(|_| request.body.contains("grant_type=authorization_code"));
+            delay.inspect(|delay| tokio::task::block_in_place(|| std::thread::sleep(*delay)));
             // A dropped issuer holds nothing.
             while is_refresh(&request) && state().holds_refreshes && Arc::strong_count(&kept) > 1 {
                 tokio::task::block_in_place(|| std::thread::sleep(Duration::from_millis(10)));
@@ -164,6 +169,11 @@ impl Issuer {
     /// Sets the response to a refresh. Its fields also replace those of the response to a code.
     pub fn set_tokens(&self, tokens: Value) {
         self.state().tokens = tokens;
+    }
+
+    /// Delays the response to each code. The test needs a runtime with several threads.
+    pub fn set_delay(&self, delay: Duration) {
+        self.state().delay = Some(delay);
     }
 
     /// Returns the number of token requests with a code, valid or not.

@@ -122,6 +122,20 @@ impl RelayedCluster {
         durations
     }
 
+    /// Returns the median duration of some refreshes at a node that does not lead.
+    async fn time_distant_refreshes(&self, count: usize) -> Duration {
+        let user = &self.users[self.cluster.leader_of_the_default_tenant().await % NODES];
+        let mut session = user.log_in().await;
+        let mut durations = Vec::new();
+        for _ in 0..count {
+            let started = Instant::now();
+            session = session.refresh_tokens().await;
+            durations.push(started.elapsed());
+        }
+        durations.sort();
+        durations[count / 2]
+    }
+
     /// Returns the round trips of all pairs in the status, in milliseconds.
     pub async fn reported_round_trips(&self) -> Vec<f64> {
         let Some(status) = self.cluster.status().await else { return Vec::new() };

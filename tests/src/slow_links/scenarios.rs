@@ -25,6 +25,7 @@ pub(super) async fn distance(options: &Options, link: LinkQuality) -> bool {
     let phase = Duration::from_secs(options.seconds);
     let mut nodes = RelayedCluster::start(options.shards, LinkQuality::default()).await;
     let work = nodes.time_distant_logins(9).await[4];
+    let refresh_work = nodes.time_distant_refreshes(9).await;
     let at_start = nodes.terms().await;
     nodes.relay.set_all(link);
     let is_served = Traffic::during(&nodes.users, sleep(phase)).await.report("load");
@@ -40,7 +41,11 @@ pub(super) async fn distance(options: &Options, link: LinkQuality) -> bool {
     let first = nodes.time_distant_logins(1).await[0];
     let median = nodes.time_distant_logins(9).await[4];
     let round_trips = median.saturating_sub(work).div_duration_f64(link.round_trip);
-    println!("  login at a distant node: {median:.2?} = {work:.0?} + {round_trips:.2} round trips");
+    println!("  login at a distant node: {median:.2?} = {work:.1?} + {round_trips:.2} round trips");
+    let refresh = nodes.time_distant_refreshes(9).await;
+    println!(
+        "  refresh at a distant node: {refresh:.2?}, and {refresh_work:.1?} without the delay"
+    );
     println!("  first login after the rest: {first:.2?}");
     nodes.conclude(is_served && at_rest == 0 && median < link.round_trip * 5 / 2 + work + NOISE)
 }

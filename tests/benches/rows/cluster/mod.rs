@@ -1,5 +1,6 @@
 //! Several nodes on this machine, each row with its reference in the same run.
 
+pub mod capacity;
 pub mod failover;
 pub mod idle;
 pub mod moves;

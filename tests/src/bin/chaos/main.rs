@@ -1,5 +1,6 @@
 //! Repeated chaos tests: see `janua_tests::chaos` and `janua_tests::slow_links`.
 
+mod operations;
 mod upgrade;
 
 use std::process::ExitCode;
@@ -26,6 +27,8 @@ struct Cli {
 enum Mode {
     /// Run three nodes on links with delay, loss and a limited rate
     Network(slow_links::Options),
+    /// Transfer, stop, move and kill under a load of operations that must run once
+    Operations(operations::Options),
     /// Run months of logins with an accelerated clock, and measure disk and memory
     Soak(soak::Options),
     /// Upgrade three nodes to a later program under load, and go back once
@@ -38,6 +41,7 @@ async fn main() -> ExitCode {
     if let Some(mode) = &cli.mode {
         let has_passed = match mode {
             Mode::Network(options) => slow_links::run(options).await,
+            Mode::Operations(options) => operations::run(options).await,
             Mode::Soak(options) => soak::run(options).await,
             Mode::Upgrade(options) => {
                 upgrade::run(options).await;
