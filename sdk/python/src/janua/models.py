@@ -1429,9 +1429,11 @@ class PageInfo(Model):
     """Value of `cursor` for the next page, if there is one."""
     total_count: int = Field(..., alias="totalCount")
     """
-    Number of items in the whole list when its first page was requested. In a very long list, it is the number of
-    those that were counted so far.
+    Number of items in the whole list when its first page was requested. With `totalCountIsMinimum`, it is the number
+    of those that were counted so far.
     """
+    total_count_is_minimum: bool | None = Field(None, alias="totalCountIsMinimum")
+    """Present and true if the count has stopped before the end of a long list. Show the number as "1,000+"."""
 
 
 class Parameters(Model):
@@ -2787,6 +2789,11 @@ class ClusterNode(Model):
     """True if the answering node has a working connection to this one."""
     record_capacity_bytes: int | None = Field(..., alias="recordCapacityBytes")
     """Estimate of the bytes of records that the disk can hold, including the present ones."""
+    request_share: float | None = Field(..., alias="requestShare")
+    """
+    Its share of the tenants' requests in the last minute, from 0 to 1. A forwarded request counts for the node that has
+    done the work. `null` if the node does not respond, or if the cluster has had no request.
+    """
     round_trips: list[ClusterRoundTrip] = Field(..., alias="roundTrips")
     """Round trips to the other nodes that it reaches; empty if the node does not respond."""
     started_at: AwareDatetime | None = Field(..., alias="startedAt")
@@ -3726,8 +3733,8 @@ class Cluster(Model):
     """Zones whose nodes lead the shards; empty for all zones."""
     nodes: list[ClusterNode]
     """Nodes of the cluster, with their state and disk usage."""
-    read_replicas: int | Literal["all"] = Field(..., alias="readReplicas")
-    """Further replicas of each shard, which answer session checks and do not vote"""
+    read_replicas: int | Literal["all", "auto"] | str = Field(..., alias="readReplicas")
+    """Further replicas of each shard, which answer reads and do not vote. With `auto`, the default, a tenant with more than half of all users has one on each node with room."""
     repair_after: int | None = Field(..., alias="repairAfter")
     """Seconds after which other nodes receive the replicas of an unreachable node; `null` for never."""
     replicas: int

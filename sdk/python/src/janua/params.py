@@ -179,8 +179,8 @@ class ChangeClusterRequest(TypedDict):
     Zones whose nodes lead the shards, in no particular order; empty for all zones. A zone that
     you add must already have a node.
     """
-    read_replicas: NotRequired[int | Literal["all"]]
-    """Further replicas of each shard, which answer session checks and do not vote"""
+    read_replicas: NotRequired[int | Literal["all", "auto"] | str]
+    """Further replicas of each shard, which answer reads and do not vote. With `auto`, the default, a tenant with more than half of all users has one on each node with room."""
     repair_after: NotRequired[int | None]
     """Seconds after which other nodes receive the replicas of an unreachable node; `null` for never."""
     replicas: NotRequired[Literal[1, 3, 5] | int | None]

@@ -831,9 +831,9 @@ export type ChangeClusterRequest = {
      */
     leaderZones?: Array<string> | null;
     /**
-     * Further replicas of each shard, which answer session checks and do not vote
+     * Further replicas of each shard, which answer reads and do not vote. With `auto`, the default, a tenant with more than half of all users has one on each node with room.
      */
-    readReplicas?: number | 'all';
+    readReplicas?: number | 'all' | 'auto';
     /**
      * Seconds after which other nodes receive the replicas of an unreachable node; `null` for never.
      */
@@ -1755,9 +1755,9 @@ export type Cluster = {
      */
     nodes: Array<ClusterNode>;
     /**
-     * Further replicas of each shard, which answer session checks and do not vote
+     * Further replicas of each shard, which answer reads and do not vote. With `auto`, the default, a tenant with more than half of all users has one on each node with room.
      */
-    readReplicas: number | 'all';
+    readReplicas: number | 'all' | 'auto';
     /**
      * Seconds after which other nodes receive the replicas of an unreachable node; `null` for never.
      */
@@ -1917,6 +1917,11 @@ export type ClusterNode = {
      * Estimate of the bytes of records that the disk can hold, including the present ones.
      */
     recordCapacityBytes: number | null;
+    /**
+     * Its share of the tenants' requests in the last minute, from 0 to 1. A forwarded request counts for the node that has
+     * done the work. `null` if the node does not respond, or if the cluster has had no request.
+     */
+    requestShare: number | null;
     /**
      * Round trips to the other nodes that it reaches; empty if the node does not respond.
      */
@@ -7903,10 +7908,14 @@ export type PageInfo = {
      */
     nextCursor?: string;
     /**
-     * Number of items in the whole list when its first page was requested. In a very long list, it is the number of
-     * those that were counted so far.
+     * Number of items in the whole list when its first page was requested. With `totalCountIsMinimum`, it is the number
+     * of those that were counted so far.
      */
     totalCount: number;
+    /**
+     * Present and true if the count has stopped before the end of a long list. Show the number as "1,000+".
+     */
+    totalCountIsMinimum?: boolean;
 };
 
 /**
