@@ -5,18 +5,21 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::join_all;
+use futures::future::try_join_all;
 use janua_base::codec;
 use janua_base::ids::{MessageId, ShardId, TenantId, TenantNumber};
 use janua_base::payer::Party;
 use janua_base::timestamp::Timestamp;
 use janua_state::frame::outbox::{Channel, Content, Message};
 use janua_state::frame::pagination::{Cursor, Page, PageRequest};
+use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
 
 use super::message::{MailContent, MailKind};
 use super::notices;
@@ -30,6 +33,9 @@ use crate::tenant::{CachedTenant, TenantInner, TenantRef};
 
 /// Maximum number of mails whose content another node may request at once.
 const MAX_MAILS: usize = 10_000;
+
+/// Time for which a list waits for a tenant that is between two shards.
+const MAX_HANDOVER: Duration = Duration::from_secs(2);
 
 /// Mail that is stored instead of sent.
 #[derive(Serialize, Deserialize)]
@@ -53,8 +59,24 @@ pub struct StoredMail {
 /// A request for mails to the leader of a shard.
 type MailsRequest = (ShardId, Selection);
 
-/// The newest mails of a shard, newest first, and the total number.
-type NewestMails = (Vec<StoredMail>, usize);
+/// The newest mails of one or several shards.
+#[derive(Default, Serialize, Deserialize)]
+struct NewestMails {
+    mails: Vec<StoredMail>,
+    /// Number of all mails.
+    total: usize,
+    /// The tenants that have moved to or from these shards.
+    residences: Vec<Residence>,
+}
+
+impl NewestMails {
+    /// True if a tenant has left one shard, and no other one serves it.
+    fn lacks_moved_tenant(&self) -> bool {
+        let is_served =
+            |tenant| self.residences.iter().any(|it| it.tenant == tenant && it.serves());
+        self.residences.iter().any(|it| it.served_until().is_some() && !is_served(it.tenant))
+    }
+}
 
 /// Selects the newest mails before a position. Ids are in the order of their creation.
 #[derive(Serialize, Deserialize)]
@@ -93,25 +115,16 @@ impl Runtime {
         let before = request.cursor.as_ref().map(|cursor| cursor.position().to_vec());
         // One more than the page shows that another page follows.
         let selection = Selection { before, max: end.saturating_add(1) };
-        let (mut mails, total) = match tenant {
+        let NewestMails { mut mails, total, .. } = match tenant {
             Some(tenant) => {
                 let number = tenant.number();
                 node.read_local(node.shards.of(number), Some(number), &selection).await?
             }
-            None => {
-                let shards = node.shards.iter();
-                let everywhere = shards.map(|shard| node.read_from_leader(shard, &selection));
-                let mut all = Vec::new();
-                let mut total = 0;
-                for found in join_all(everywhere).await {
-                    let (mails, number) = found?;
-                    all.extend(mails);
-                    total += number;
-                }
-                (all, total)
-            }
+            None => node.read_all_shards(&selection).await?,
         };
         mails.sort_by_key(|mail| Reverse(mail.id));
+        // Source and target of a move may both have listed a mail.
+        mails.dedup_by_key(|mail| mail.id);
         let has_more = mails.len() > end;
         let items: Vec<_> = mails.into_iter().take(end).skip(request.offset).collect();
         let last = items.last().filter(|_| has_more);
@@ -121,6 +134,30 @@ impl Runtime {
 }
 
 impl LocalNode {
+    /// Reads the newest mails of every shard.
+    ///
+    /// The shards answer at different moments, so a tenant that moves meanwhile may be in none of them. The list is then
+    /// read again. That ends after a time, because no shard serves a tenant that was deleted just after its move.
+    async fn read_all_shards(
+        self: &Arc<Self>,
+        selection: &Selection,
+    ) -> Result<NewestMails, RequestError> {
+        let deadline = Instant::now() + self.extend_limit(MAX_HANDOVER);
+        loop {
+            let reads = self.shards.iter().map(|shard| self.read_from_leader(shard, selection));
+            let mut all = NewestMails::default();
+            for found in try_join_all(reads).await? {
+                all.mails.extend(found.mails);
+                all.total += found.total;
+                all.residences.extend(found.residences);
+            }
+            if !all.lacks_moved_tenant() || Instant::now() >= deadline {
+                return Ok(all);
+            }
+            sleep(MAX_HANDOVER / 50).await;
+        }
+    }
+
     /// Reads the newest mails of a shard from its leader.
     async fn read_from_leader(
         self: &Arc<Self>,
@@ -175,7 +212,7 @@ impl LocalNode {
                 StoredMail { id: mail.id, tenant: id, to, subject, text, html, links, created };
             mails.push(mail);
         }
-        Ok((mails, total))
+        Ok(NewestMails { mails, total, residences: Residence::all(&records)? })
     }
 }
 
