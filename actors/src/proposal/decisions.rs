@@ -59,7 +59,7 @@ impl TenantRef {
             Err(RequestError::NotLeader(_)) if had_effects => {}
             Err(RequestError::OutcomeUnknown { .. }) => {}
             // Any other error means that nothing was proposed.
-            written => return written.inspect_err(|_| run.cancel_effect()),
+            written => return written.inspect_err(|error| run.cancel_effect(error)),
         }
         node.write_until_known(proposal.clone(), ticket).await
     }

@@ -22,7 +22,7 @@ use tokio::sync::{OwnedRwLockReadGuard, watch};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::context::{Context, Operation};
-use crate::error::RequestError;
+use crate::error::{NotLeader, RequestError};
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
@@ -46,6 +46,8 @@ struct State {
     effects: Effects,
     /// True if the run has received the recorded outcome of its request.
     has_recorded_outcome: AtomicBool,
+    /// The redirection that the first write has met, if this node no longer led.
+    missed_leader: Mutex<Option<NotLeader>>,
     /// The number of steps so far, by the hash of their command.
     steps: Mutex<HashMap<[u8; 32], u32>>,
     /// The tenants that the run has entered.
@@ -106,6 +108,7 @@ impl Run {
             attempt: Attempt { request: operation.key(), number },
             effects: Effects::default(),
             has_recorded_outcome: AtomicBool::new(false),
+            missed_leader: Mutex::default(),
             steps: Mutex::default(),
             tenants: Mutex::default(),
             replicas: Mutex::default(),
@@ -193,9 +196,19 @@ impl Run {
         self.0.effects.begin().map_err(|_| Rejection::RequestRestarted.into())
     }
 
-    /// Takes back [`Self::begin_effect`], for a command that was certainly not proposed.
-    pub(crate) fn cancel_effect(&self) {
+    /// Takes back [`Self::begin_effect`], for a command that was certainly not proposed because of this error.
+    pub(crate) fn cancel_effect(&self, error: &RequestError) {
         self.0.effects.cancel();
+        if let RequestError::NotLeader(leader) = error {
+            *self.0.missed_leader.lock() = Some(*leader);
+        }
+    }
+
+    /// The leader at which the request must start again, because its first write has failed here.
+    ///
+    /// The handler may have caught that error. A page that invites several people, for example, lists each failure.
+    pub fn missed_leader(&self) -> Option<NotLeader> {
+        self.0.missed_leader.lock().filter(|_| !self.has_effects())
     }
 
     /// Returns the key for the outcome of the next step. The step can then be sent again, and a replay finds it.

@@ -1,6 +1,7 @@
 //! The rule that a request takes effect once, and that its answer is true. It surrounds the steps of each request that
 //! changes something in a cluster. A single node never starts a request again.
 
+use janua_actors::error::RequestError;
 use janua_actors::replica_reads::is_at_replica;
 use janua_actors::request::run::Run;
 
@@ -34,6 +35,9 @@ pub(crate) fn check(
         }
         Err(error) => error.code().status(),
     };
+    if let Some(leader) = run.missed_leader() {
+        return Err(RequestError::NotLeader(leader).into());
+    }
     let is_true = if run.is_replay() {
         run.has_recorded_outcome()
     } else {

@@ -206,8 +206,42 @@ async fn callback(call: Call, _: Empty) -> Result<Done, Error> {
     Ok(Done("signed in"))
 }
 
+/// The same for the handler that catches errors.
+static STARTS: Semaphore = Semaphore::const_new(0);
+static WRITES: Semaphore = Semaphore::const_new(0);
+
+/// Reports a failed write in its response, as a page does that invites several people.
+async fn catch_error(call: Call, _: Empty) -> Result<Done, Error> {
+    STARTS.add_permits(1);
+    drop(WRITES.acquire().await);
+    let activity = RecordActivity { activity: Vec::new() };
+    let written = call.tenant()?.propose(&call.context(), activity).await;
+    Ok(Done(if written.is_ok() { "written" } else { "failed" }))
+}
+
 pub(super) fn endpoints() -> Vec<Endpoint> {
-    vec![endpoint::post("/auth/slow", Access::Public, Limit::Api, callback).describes("Call back")]
+    vec![
+        endpoint::post("/auth/slow", Access::Public, Limit::Api, callback).describes("Call back"),
+        endpoint::post("/auth/catch", Access::Public, Limit::Api, catch_error).describes("Catch"),
+    ]
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_first_write_reaches_the_new_leader_although_its_handler_catches_errors() {
+    let cluster = Cluster::new().await;
+    cluster.members[2].open(&cluster.nodes).await;
+    let leader = cluster.leader(SHARD).await;
+    let former = &cluster.members[leader];
+    let moving = async {
+        STARTS.acquire().await.unwrap().forget();
+        let next = (leader as u64 + 1) % 3 + 1;
+        while cluster.leader(SHARD).await == leader {
+            drop(former.shards.shard(SHARD).transfer_leadership(next).await);
+        }
+        WRITES.add_permits(1);
+    };
+    let (answer, ()) = tokio::join!(post(&former.app, "/auth/catch", json!({})), moving);
+    assert_eq!(answer.json()["message"], "written", "{answer:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
