@@ -307,7 +307,8 @@ function joinDialog() {
 const STATES = {
   leader: { kind: 'leader', icon: 'star', label: t('Leader') },
   voter: { kind: 'good', icon: 'check', label: t('Follower') },
-  learner: { kind: 'warn', icon: 'clock', label: t('Learner') },
+  reader: { kind: 'good', icon: 'search', label: t('Read replica') },
+  learner: { kind: 'warn', icon: 'clock', label: t('Catching up') },
   unreachable: { kind: 'bad', icon: 'close', label: t('Unreachable') },
   absent: { kind: 'absent', icon: 'minus', label: t('No replica') },
 };
@@ -393,7 +394,8 @@ function heading({ id, leader, tenants }) {
  */
 function cell({ replicas }, { id, reachable }) {
   const replica = replicas.find(({ node }) => node === id);
-  const { kind, icon, label } = !replica ? STATES.absent : reachable ? STATES[replica.role] : STATES.unreachable;
+  const role = replica?.role === 'learner' && replica.caughtUp ? 'reader' : replica?.role;
+  const { kind, icon, label } = !role ? STATES.absent : reachable ? STATES[role] : STATES.unreachable;
   // A new leader has no position of a replica that it has not reached.
   const lag = replica?.matchedIndex ? replica.lagEntries : null;
   return html`

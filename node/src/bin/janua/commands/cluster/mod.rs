@@ -165,10 +165,11 @@ fn change_placement(options: &Options, change: Value) -> Result<(), Failure> {
 fn placement(status: &Status) -> String {
     let mut parts = vec![format!("{} replicas", status.replicas)];
     match status.read_replicas.as_u64() {
+        Some(0) => parts.push("no read replicas".into()),
         Some(1) => parts.push("1 read replica".into()),
-        Some(count @ 2..) => parts.push(format!("{count} read replicas")),
+        Some(count) => parts.push(format!("up to {count} read replicas")),
         None if status.read_replicas == "all" => parts.push("read replicas on all nodes".into()),
-        _ => {}
+        None => {}
     }
     let zones: Vec<_> = status.leader_zones.iter().map(text).collect();
     if !zones.is_empty() {
