@@ -105,7 +105,10 @@ impl Client for Visitor {
             self.user.session.refresh_token =
                 body["data"]["refreshToken"].as_str().unwrap_or_default().into();
         }
-        answer.status == 200
+        // The cores that all nodes share cannot hash for 192 clients, so a node sheds some logins. They count as cost.
+        let is_shed = self.pending == Kind::Login && answer.status == 503;
+        assert!(answer.status == 200 || is_shed, "{}", String::from_utf8_lossy(&answer.body));
+        !is_shed
     }
 }
 
@@ -212,7 +215,6 @@ impl Installation {
             run_on(&target, std::mem::take(&mut self.visitors), time, Pace::Flat).await;
         let spent = target.processes.iter().zip(&before).map(|(id, before)| cpu_since(*id, before));
         let busiest = spent.max().unwrap_or_default();
-        assert_eq!(measured.bad, 0, "every request is accepted");
         self.visitors = visitors;
         busiest.as_secs_f64() * 1e6 / measured.good as f64
     }
