@@ -303,7 +303,10 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
                 if reply_id.is_some() {
                     gateway.wait_until_down(peer).await;
                 }
-                sleep(GRACE + gateway.round_trip(peer) * GRACE_ROUND_TRIPS).await;
+                // Without a connection no response can be on its way, and the wait would only prolong each failover.
+                if gateway.reaches(peer) {
+                    sleep(GRACE + gateway.round_trip(peer) * GRACE_ROUND_TRIPS).await;
+                }
             }, if !lines => Err(CallError::Unknown),
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),
         };
