@@ -168,6 +168,11 @@ impl TenantRef {
             match idempotency::find(&self.0.view(&records), &idempotency_keys)? {
                 Some(outcome) => {
                     context.run.iter().for_each(Run::note_recorded_outcome);
+                    context
+                        .run
+                        .iter()
+                        .filter(|_| outcome.result.is_ok())
+                        .for_each(Run::use_request_id);
                     let key = &self.cached().await?.key;
                     Ok(IdempotencyCheck::Replay(accepted(outcome, &idempotency_keys, key, None)?))
                 }
@@ -257,6 +262,9 @@ impl TenantRef {
                     self.write_with_decisions(context, run.as_ref(), &mut proposal, ticket).await?
                 }
             };
+            if outcome.result.is_ok() && !first.idempotency_keys.is_empty() {
+                context.run.iter().for_each(Run::use_request_id);
+            }
             let cached = if outcome.secrets.is_some() { Some(self.cached().await?) } else { None };
             match cached {
                 Some(cached) => accepted(outcome, &proposal.idempotency_keys, &cached.key, secrets),
@@ -286,7 +294,8 @@ impl TenantRef {
         &self,
         context: &Context,
     ) -> Result<Vec<IdempotencyKey>, RequestError> {
-        if context.idempotency.is_none() && context.operation.is_none() {
+        let is_step = context.idempotency.is_none() && context.operation.is_none();
+        if is_step || context.run.as_ref().is_some_and(Run::has_used_request_id) {
             return Ok(Vec::new());
         }
         Ok(idempotency_keys(context, &self.cached().await?.idempotency))

@@ -46,6 +46,8 @@ struct State {
     effects: Effects,
     /// True if the run has received the recorded outcome of its request.
     has_recorded_outcome: AtomicBool,
+    /// True once a command has succeeded under the id of the request.
+    has_used_request_id: AtomicBool,
     /// The redirection that the first write has met, if this node no longer led.
     missed_leader: Mutex<Option<NotLeader>>,
     /// The number of steps so far, by the hash of their command.
@@ -108,6 +110,7 @@ impl Run {
             attempt: Attempt { request: operation.key(), number },
             effects: Effects::default(),
             has_recorded_outcome: AtomicBool::new(false),
+            has_used_request_id: AtomicBool::new(false),
             missed_leader: Mutex::default(),
             steps: Mutex::default(),
             tenants: Mutex::default(),
@@ -185,6 +188,18 @@ impl Run {
     /// Marks the response as that of the recorded outcome.
     pub fn note_recorded_outcome(&self) {
         self.0.has_recorded_outcome.store(true, Ordering::Release);
+    }
+
+    /// Makes each later command of the request a step.
+    ///
+    /// Invariant: only one command has the id of its request. A page that signs a user in and then sends a mail would
+    /// otherwise receive the outcome of the login for the mail.
+    pub(crate) fn use_request_id(&self) {
+        self.0.has_used_request_id.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn has_used_request_id(&self) -> bool {
+        self.0.has_used_request_id.load(Ordering::Acquire)
     }
 
     pub(crate) fn attempt(&self) -> Attempt {

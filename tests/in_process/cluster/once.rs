@@ -13,6 +13,7 @@ use janua_http::request::input::Empty;
 use janua_http::response::output::Done;
 use janua_http::server::forwarded_requests;
 use janua_services::effects;
+use janua_state::identity::tenants::RecordExport;
 use janua_state::identity::users::RecordActivity;
 use tokio::sync::Semaphore;
 
@@ -202,6 +203,8 @@ async fn callback(call: Call, _: Empty) -> Result<Done, Error> {
     tenant.read().await?;
     tenant.propose(&call.context().for_step(), RecordActivity { activity: Vec::new() }).await?;
     tenant.propose(&call.context(), RecordActivity { activity: Vec::new() }).await?;
+    // A further command must not receive the outcome of the former one, although it has the same context.
+    tenant.propose(&call.context(), RecordExport(1)).await?;
     tenant.read().await?;
     Ok(Done("signed in"))
 }
@@ -264,6 +267,10 @@ async fn a_request_that_has_called_another_system_finishes_on_a_former_leader() 
         assert_eq!(answer.status, 200, "{answer:?}");
         assert_eq!(CALLS.available_permits(), 0, "the provider was called once");
     }
+    let request = Request::post("/audit/events").header("x-api-key", &cluster.secret_key);
+    let request = request.header("content-type", "application/json");
+    let events = send(&cluster.members[0].app, request, "{}").await.json().to_string();
+    assert_eq!(events.matches("users_exported\"").count(), 3, "{events}");
 
     // A planned stop waits for such a request.
     let leader = &cluster.members[cluster.leader(SHARD).await];
