@@ -202,8 +202,8 @@ async fn a_change_of_a_large_group_may_omit_its_members() {
     let node = Node::start().await;
     let directory = directory(&node).await;
     let mut members = Vec::new();
-    for part in 0..6 {
-        let users = (0..167).map(|number| {
+    for part in 0..7 {
+        let users = (0..143 + usize::from(part == 0)).map(|number| {
             let data = new_user(&format!("user{part}x{number}"));
             json!({ "method": "POST", "path": "/Users", "bulkId": number.to_string(), "data": data })
         });

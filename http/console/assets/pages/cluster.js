@@ -336,7 +336,11 @@ function Shards({ cluster }) {
         type: 'select',
         choices: ['1', '3', '5'].map((value) => ({ value, label: value })),
       },
-      { name: 'readReplicas', label: t('Read replicas'), hint: t('A number, "all", or "auto" for a tenant with most users.') },
+      {
+        name: 'readReplicas',
+        label: t('Read replicas'),
+        hint: t('A number, "all", or "auto" for a tenant with most users.'),
+      },
       { name: 'leaderZones', label: t('Leader zones'), type: 'lines', hint: t('One per line. Empty allows all.') },
       {
         name: 'repairAfter',
