@@ -28,7 +28,7 @@ const SIGNATURE_BYTES: usize = 256;
 
 /// The keys of one number, with their parsed public parts.
 pub(crate) struct KeySet {
-    stored: IssuerKeys,
+    pub(crate) stored: IssuerKeys,
     pub public: ProviderKeys,
 }
 

@@ -5,10 +5,10 @@ use aws_lc_rs::hmac;
 use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{
     ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair, RSA_PKCS1_SHA256,
-    RsaKeyPair,
+    RsaKeyPair, RsaPublicKeyComponents,
 };
 use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
@@ -86,6 +86,14 @@ fn material(algorithm: Algorithm, clock: &dyn Clock) -> Result<Material, Request
         }
         Algorithm::HS256 => Ok((Zeroizing::new(clock.random::<32>().to_vec()), None)),
     }
+}
+
+/// Converts the JWK of an RSA key to its `SubjectPublicKeyInfo` (RFC 5280 §4.1.2.7), in Base64.
+pub fn rsa_public_key_info(jwk: &str) -> Option<String> {
+    let jwk: Value = serde_json::from_str(jwk).ok()?;
+    let number = |name: &str| URL_SAFE_NO_PAD.decode(jwk[name].as_str()?).ok();
+    let key = RsaPublicKeyComponents { n: number("n")?, e: number("e")? };
+    Some(STANDARD.encode(key.as_der().ok()?.as_ref()))
 }
 
 /// The name of the algorithm in `alg` (RFC 7518 §3.1, RFC 8037 §3.1).

@@ -16,7 +16,7 @@ use janua_base::timestamp::Timestamp;
 use janua_services::jwt::Jwt;
 use janua_state::frame::acting_party::ActingParty;
 use janua_state::identity::sessions::{Claims, Method};
-pub use keys::{Keys, generate, name as algorithm_name};
+pub use keys::{Keys, generate, name as algorithm_name, rsa_public_key_info};
 pub use organization::OrganizationClaims;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

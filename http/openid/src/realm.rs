@@ -35,11 +35,17 @@ const COOKIE_CHECK_POLICY: &str =
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let revocation = Limit::ClientRevocation(&BUCKET);
     vec![
+        get("/tenants/{tenantId}/oauth/realm", Access::Client, LIMIT, realm),
         get(ACCOUNT, Access::Client, LIMIT, account),
         post("/tenants/{tenantId}/oauth/end_session", Access::Client, revocation, end_session)
             .with_impersonation(true),
         get("/tenants/{tenantId}/oauth/cookie_check", Access::Client, LIMIT, cookie_check),
     ]
+}
+
+async fn realm(call: Call, _: Empty) -> Result<Raw, Error> {
+    let document = provider(&call)?.realm_document().await?;
+    respond(StatusCode::OK, &document.ok_or_else(Error::not_found)?)
 }
 
 async fn account(call: Call, _: Empty) -> Result<Raw, Error> {

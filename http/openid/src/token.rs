@@ -60,6 +60,8 @@ struct TokenResponse<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     refresh_token: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    refresh_expires_in: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     id_token: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     issued_token_type: Option<&'static str>,
@@ -131,6 +133,9 @@ async fn token(call: Call, form: Parameters) -> Result<Raw, Error> {
         expires_in: tokens.expires_in,
         scope: &tokens.scope,
         refresh_token: tokens.refresh_token.as_ref().map(|token| token.expose()),
+        refresh_expires_in: provider
+            .refresh_lifetime(&client, tokens.refresh_token.as_ref())
+            .await?,
         id_token: tokens.id_token.as_deref(),
         issued_token_type: matches!(request.grant, TokenGrant::Exchange { .. })
             .then_some(ACCESS_TOKEN_TYPE),

@@ -34,7 +34,7 @@ pub(super) fn rewrite(app: &App, host: Option<&TenantHost>, head: &mut Parts) ->
         // Its redirect keeps the path.
         return None;
     }
-    let rest = rest.trim_end_matches('/').strip_prefix('/')?;
+    let rest = rest.trim_matches('/');
     let declared = app.protocols.iter().find_map(|it| it.resolve_alias(&head.method, rest));
     let rest = declared.as_deref().unwrap_or(rest);
     let query = head.uri.query().unwrap_or_default();

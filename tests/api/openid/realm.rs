@@ -1,5 +1,8 @@
 //! A tenant with `issuerPath`, as the applications of a Keycloak realm use it.
 
+use aws_lc_rs::signature::{RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey};
+use base64::Engine;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use janua_tests::node::answer;
 use janua_tests::oauth_client::{CALLBACK, ClientKey, OAuthClient, encoded, part};
 use janua_tests::visitor::Visitor;
@@ -105,6 +108,22 @@ async fn discovery_names_the_paths_of_keycloak_and_each_one_answers() {
     let frame = get(&format!("{PROTOCOL}/3p-cookies/step1.html")).await.expect_http(200);
     assert!(frame.text.contains("unsupported") && !frame.headers.contains_key("x-frame-options"));
     assert!(!frame.header("content-security-policy").contains("frame-ancestors"));
+}
+
+#[tokio::test]
+async fn the_key_at_the_issuer_verifies_tokens_and_a_response_names_the_end_of_its_refresh_token() {
+    let realm = Realm::start().await;
+    let tokens = realm.tokens("openid").await;
+    let days = tokens.body["refresh_expires_in"].as_u64().expect("seconds") as f64 / 86_400.0;
+    assert_eq!(days.round(), 7.0);
+    let document = answer(realm.request(Method::GET, "/realms/shop")).await.expect_http(200);
+    assert_eq!(document.member("realm"), "shop");
+    let key = STANDARD.decode(document.member("public_key")).expect("Base64");
+    let (message, signature) = tokens.member("access_token").rsplit_once('.').expect("a JWT");
+    let signature = URL_SAFE_NO_PAD.decode(signature).expect("Base64");
+    let key = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key);
+    assert!(key.verify(message.as_bytes(), &signature).is_ok());
+    answer(realm.request(Method::GET, "/realms/master")).await.expect_http(404);
 }
 
 #[tokio::test]

@@ -48,7 +48,8 @@ pub static BUCKET: Bucket =
 pub(crate) const LIMIT: Limit = Limit::Clients(&BUCKET);
 
 /// The endpoints for clients below `<issuer>/oauth/`.
-const CLIENT_ENDPOINTS: [&str; 10] = [
+const CLIENT_ENDPOINTS: [&str; 11] = [
+    "realm",
     "token",
     "userinfo",
     "introspect",

@@ -210,8 +210,14 @@ impl Translation<'_> {
                 self.entry[field] = json!(true);
             }
         }
-        if !self.is_public() && !is_true(&self.realm["revokeRefreshToken"]) {
+        let reuses_tokens = !is_true(&self.realm["revokeRefreshToken"]);
+        if reuses_tokens && !self.is_public() {
             self.entry["rotatesRefreshTokens"] = json!(false);
+        } else if reuses_tokens && self.has_grant("refresh_token") {
+            self.notes.push(
+                "Keycloak lets it use a refresh token again. Janua replaces the refresh token of a public client at \
+                 each use, and ends the login if an old one returns, so the application must store each new one".into(),
+            );
         }
         let lifespan = self.attribute("access.token.lifespan");
         if let Some(lifespan) = lifespan.or_else(|| text(&self.realm["accessTokenLifespan"])) {
