@@ -58,7 +58,7 @@ impl Fixture {
         let command = match class {
             Login => EncodedCommand::new(&RecordActivity { activity: Vec::new() }),
             Removal => EncodedCommand::new(&EndSessions { user: UserId::new(1, 1) }),
-            _ => EncodedCommand::new(&Import { lines: Vec::new() }),
+            _ => EncodedCommand::new(&Import::default()),
         };
         let proposal =
             tenant.node().proposal(tenant.number(), &Context::system(), command.unwrap());
@@ -101,7 +101,7 @@ async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() 
     let context = Context::system();
     let before = fixture.position();
     let blocked = fixture.block(Bulk);
-    let import = Import { lines: Vec::new() };
+    let import = Import::default();
     let sweep = RemoveExpired { entries: Vec::new() };
     let detached = TenantRef::detached(tenant.id().clone(), tenant.number(), node.clone());
     assert!(Arc::ptr_eq(&detached.mailbox(), &tenant.mailbox()));
@@ -112,7 +112,7 @@ async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() 
         Ok(())
     };
     let all = tokio::try_join!(
-        detached.propose(&context, Import { lines: Vec::new() }),
+        detached.propose(&context, Import::default()),
         node.propose(tenant.number(), &import),
         node.propose_anywhere(tenant.number(), &context, &import),
         node.propose_to_shard(tenant.shard(), &sweep),
@@ -238,7 +238,7 @@ async fn a_command_of_a_later_version_fails_with_the_remedy() {
     let fixture = Fixture::start().await;
     let tenant = &fixture.tenant;
     let before = fixture.position();
-    let mut command = EncodedCommand::new(&Import { lines: Vec::new() }).expect("a command");
+    let mut command = EncodedCommand::new(&Import::default()).expect("a command");
     command.since = u16::MAX;
     let proposal = tenant.node().proposal(tenant.number(), &Context::system(), command);
     let written = tenant.node().write_anywhere(proposal).await;

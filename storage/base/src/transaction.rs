@@ -156,6 +156,20 @@ impl<'a> Transaction<'a> {
         PendingChanges { writes: self.pending.writes.clone(), effects: self.pending.effects.len() }
     }
 
+    /// True if the current command has given any key another value than it had after these changes.
+    pub fn differs_from(&self, earlier: &PendingChanges) -> Result<bool, StorageError> {
+        for (key, value) in &self.pending.writes {
+            let is_same = match earlier.writes.get(key) {
+                Some(before) => before == value,
+                None => self.previous(key)? == *value,
+            };
+            if !is_same {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Discards the changes that the current command has made after these.
     pub fn roll_back(&mut self, kept: PendingChanges) {
         self.pending.writes = kept.writes;

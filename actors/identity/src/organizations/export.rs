@@ -15,7 +15,7 @@ use janua_state::identity::roles::{
     CustomRoleId, PermissionDefinition, Role, RoleId, TenantRole, optional_permissions,
 };
 use janua_state::identity::single_sign_on::Domain;
-use janua_state::identity::users::{Passkey, User};
+use janua_state::identity::users::User;
 
 use super::Organizations;
 
@@ -144,7 +144,6 @@ impl MemberExport {
         let mut export = Self::default();
         let profile = &user.profile;
         let omissions = &mut export.omissions;
-        omissions.add("passkeys", view.list::<Passkey>(profile.id)?.len());
         omissions.add("memberships in groups", TenantGroupIds::read(view, profile.id)?.len());
         for (organization, member) in view.organizations_of(profile.id)? {
             let id = organization.id;

@@ -14,6 +14,7 @@ use janua_state::identity::users::{Passkey, User};
 use super::Users;
 use crate::mfa::Mfa;
 use crate::organizations::export::MemberExport;
+use crate::passkeys::ForeignPasskey;
 
 /// Number of users on a page.
 const PAGE: usize = 200;
@@ -25,7 +26,8 @@ pub struct ExportedUser {
     pub password_hash: Option<String>,
     /// The seed of the authenticator app, with its parameters.
     pub totp_secret: Option<Secret>,
-    /// True if a rule demands a second factor, and the user has only passkeys. No export contains them.
+    pub passkeys: Vec<ForeignPasskey>,
+    /// True if the user's passkeys stay behind, although a login needs one.
     pub loses_factor: bool,
     /// Accounts at the tenant's providers. Those of connections belong to organizations.
     pub identities: Vec<Identity>,
@@ -41,6 +43,8 @@ impl Users<'_> {
         after: Option<UserId>,
         has_organizations: bool,
     ) -> Result<(Vec<ExportedUser>, Option<UserId>), RequestError> {
+        let settings = self.tenant.settings().await?;
+        let rp_id = &settings.webauthn.rp_id;
         let records = self.tenant.read().await?;
         let mut exported = Vec::new();
         let after = after.map(|id| record::key::<User>(self.tenant.number(), id));
@@ -59,14 +63,20 @@ impl Users<'_> {
             let mut identities = self.tenant.view(&records).list::<Identity>(id)?;
             identities.retain(|identity| identity.account.connection().is_none());
             let view = self.tenant.view(&records);
-            let loses_factor = totp_secret.is_none()
-                && !view.list::<Passkey>(id)?.is_empty()
-                && view.login_policy()?.requires_mfa(&view, &user)?;
+            // A passkey that a reset has kept may be a stranger's. Elsewhere it would sign in alone.
+            let stored = view.list::<Passkey>(id)?;
+            let count = stored.len();
+            let usable =
+                stored.into_iter().filter(|it| !it.needs_first_factor && !user.needs_kept_factor);
+            let passkeys =
+                Vec::from_iter(usable.filter_map(|it| ForeignPasskey::of_record(it, rp_id)));
+            let loses_factor = passkeys.len() < count;
             exported.push(ExportedUser {
                 memberships: has_organizations
                     .then(|| MemberExport::read(&view, &user))
                     .transpose()?,
                 user,
+                passkeys,
                 loses_factor,
                 password_hash,
                 totp_secret,

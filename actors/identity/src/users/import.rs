@@ -23,8 +23,8 @@ use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use janua_state::features::accounts::import::{
-    DryRunWrites, Import, ImportOutcome, ImportResult, ImportedLine, ImportedOrganization,
-    ImportedPermission, ImportedRole, ImportedRoleMapping, ImportedUser,
+    DryRunWrites, Import, ImportLoss, ImportOptions, ImportOutcome, ImportResult, ImportedLine,
+    ImportedOrganization, ImportedPermission, ImportedRole, ImportedRoleMapping, ImportedUser,
 };
 use janua_state::identity::organizations::Changes;
 use janua_state::identity::roles::CustomRoleId;
@@ -72,7 +72,7 @@ pub struct ForeignUser {
     /// Passkeys with distinct credentials.
     pub passkeys: Option<Vec<ForeignPasskey>>,
     /// Subjects by the names of their providers.
-    pub identities: Vec<(String, String)>,
+    pub identities: Option<Vec<(String, String)>>,
 }
 
 /// Import that has started.
@@ -87,6 +87,7 @@ pub struct RunningImport {
     tenant: TenantRef,
     key: [u8; 32],
     mode: Mode,
+    options: ImportOptions,
     /// Number of lines in the next command.
     step: usize,
     /// The issuers of the providers that have occurred.
@@ -101,28 +102,47 @@ enum Mode {
 
 impl Users<'_> {
     /// Starts an import, unless its idempotency key was used before.
-    pub async fn begin_import(self, context: &Context) -> Result<ImportStart, RequestError> {
+    pub async fn begin_import(
+        self,
+        context: &Context,
+        options: ImportOptions,
+    ) -> Result<ImportStart, RequestError> {
         match self.tenant.attempt::<Vec<ImportOutcome>>(context).await? {
             IdempotencyCheck::Replay(import) => Ok(ImportStart::Replay(import.with_secrets()?.1)),
-            IdempotencyCheck::New(first) => {
-                Ok(ImportStart::New(self.running_import(first.digest(), Mode::Write(first))))
-            }
+            IdempotencyCheck::New(first) => Ok(ImportStart::New(self.running_import(
+                first.digest(),
+                Mode::Write(first),
+                options,
+            ))),
         }
     }
 
     /// Starts an import that writes nothing.
-    pub async fn begin_dry_run(self) -> Result<RunningImport, RequestError> {
+    pub async fn begin_dry_run(
+        self,
+        options: ImportOptions,
+    ) -> Result<RunningImport, RequestError> {
         // A request can move to the leader only before its body is read.
         self.tenant.read().await?;
-        Ok(self.running_import(None, Mode::DryRun(HashMap::new(), DryRunWrites::default())))
+        Ok(self.running_import(
+            None,
+            Mode::DryRun(HashMap::new(), DryRunWrites::default()),
+            options,
+        ))
     }
 
-    fn running_import(self, key: Option<[u8; 32]>, mode: Mode) -> RunningImport {
+    fn running_import(
+        self,
+        key: Option<[u8; 32]>,
+        mode: Mode,
+        options: ImportOptions,
+    ) -> RunningImport {
         let key = key.unwrap_or_else(|| self.tenant.node().clock.random());
         RunningImport {
             tenant: self.tenant.clone(),
             key,
             mode,
+            options,
             step: MIN_STEP,
             issuers: HashMap::new(),
         }
@@ -137,12 +157,12 @@ impl RunningImport {
         batch: Vec<(u64, ForeignLine)>,
     ) -> Result<Vec<ImportOutcome>, RequestError> {
         let mut lines = Vec::new();
-        let mut unknown_providers = Vec::new();
+        let mut losses_of_lines = Vec::new();
         for (number, line) in batch {
-            let mut unknown = Vec::new();
+            let mut losses = Vec::new();
             lines.push(match line {
                 ForeignLine::User(user) => {
-                    ImportedLine::User(self.convert_user(number, *user, &mut unknown).await?.into())
+                    ImportedLine::User(self.convert_user(number, *user, &mut losses).await?.into())
                 }
                 ForeignLine::Permission(permission) => ImportedLine::Permission(permission),
                 ForeignLine::Organization(one) => ImportedLine::Organization(
@@ -153,14 +173,14 @@ impl RunningImport {
                     ImportedLine::Role(ImportedRole { new_id, ..role })
                 }
             });
-            unknown_providers.push(unknown);
+            losses_of_lines.push(losses);
         }
         let mut outcomes = Vec::with_capacity(lines.len());
         while outcomes.len() < lines.len() {
             outcomes.extend(self.run(context, &lines[outcomes.len()..]).await?);
         }
-        for (outcome, unknown) in outcomes.iter_mut().zip(unknown_providers) {
-            outcome.lost_identities.extend(unknown);
+        for (outcome, losses) in outcomes.iter_mut().zip(losses_of_lines) {
+            outcome.losses.extend(losses);
         }
         Ok(outcomes)
     }
@@ -168,7 +188,7 @@ impl RunningImport {
     /// Records the summary for a retried request.
     pub async fn end(self, context: &Context, summary: &str) -> Result<(), RequestError> {
         let Mode::Write(first) = &self.mode else { return Ok(()) };
-        let none = PreparedCommand::new(&Import { lines: Vec::new() })?;
+        let none = PreparedCommand::new(&Import::default())?;
         let recorded = none.with_secrets(Secret::given(summary)).on_any_leader();
         self.tenant.submit(context, first, recorded).await.map(drop)
     }
@@ -185,7 +205,7 @@ impl RunningImport {
             let lines = &lines[..lines.len().min(self.step)];
             let context = context.for_step();
             let started = Instant::now();
-            let import = Import { lines: lines.into() };
+            let import = Import { lines: lines.into(), options: self.options };
             let outcomes = node.propose_anywhere(tenant, &context, &import).await;
             // Decision: a login waits for whole entries, so they are short while `apply` limits the rate. Long ones
             // save commits if those limit it.
@@ -193,7 +213,7 @@ impl RunningImport {
             self.step = if is_busy { MIN_STEP.max(self.step / 2) } else { BATCH };
             return outcomes;
         };
-        let import = Import { lines: lines.into() };
+        let import = Import { lines: lines.into(), options: self.options };
         let mut writes = std::mem::take(earlier);
         let records = self.tenant.read().await?;
         let now = node.clock.now();
@@ -268,23 +288,33 @@ impl RunningImport {
         })
     }
 
-    /// Converts a user for the command. `unknown` receives the names that are not providers of the tenant.
+    /// Converts a user for the command. `losses` receives the identities and passkeys that cannot work in the tenant.
     async fn convert_user(
         &mut self,
         line: u64,
-        user: ForeignUser,
-        unknown: &mut Vec<String>,
+        mut user: ForeignUser,
+        losses: &mut Vec<ImportLoss>,
     ) -> Result<ImportedUser, RequestError> {
         let mut account = user.account;
-        for (provider, subject) in user.identities {
-            match self.issuer(&provider).await? {
-                Some(issuer) => account.identities.push(Account {
-                    provider,
-                    issuer,
-                    subject,
-                    ..Account::default()
-                }),
-                None => unknown.push(provider),
+        if let Some(identities) = user.identities {
+            let mut known = Vec::new();
+            for (provider, subject) in identities {
+                match self.issuer(&provider).await? {
+                    Some(issuer) => {
+                        known.push(Account { provider, issuer, subject, ..Account::default() });
+                    }
+                    None => losses.push(ImportLoss::Identity(provider)),
+                }
+            }
+            account.identities = Some(known);
+        }
+        if let Some(passkeys) = user.passkeys.as_mut().filter(|all| !all.is_empty()) {
+            let own = &self.tenant.settings().await?.webauthn.rp_id;
+            let is_foreign =
+                |it: &mut ForeignPasskey| it.rp_id.as_ref().is_some_and(|id| id != own);
+            if passkeys.extract_if(.., is_foreign).count() > 0 {
+                account.protections.has_second_factor = true;
+                losses.push(ImportLoss::Passkeys);
             }
         }
         let name = account.email.as_deref().or(account.username.as_deref()).unwrap_or_default();

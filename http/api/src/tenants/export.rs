@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use garde::Validate;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::UserId;
@@ -14,10 +16,11 @@ use janua_identity::organizations::Organizations;
 use janua_identity::organizations::export::{
     ExportedMember, ExportedOrganization, ExportedRoleMapping, Omissions, OrganizationExport,
 };
+use janua_identity::passkeys::ForeignPasskey;
 use janua_identity::users::{ExportedUser, Users};
 use janua_state::frame::permission::Permissions;
 use janua_state::identity::roles::{PermissionDefinition, TenantRole};
-use janua_state::identity::users::{RequiredAction, Status};
+use janua_state::identity::users::Status;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -29,7 +32,7 @@ const FIRST_USERS: &str = "users";
 
 pub(super) fn endpoint() -> Endpoint {
     post("/admin/tenants/{tenantId}/users/export", Access::Operator, Limit::Api, export).describes(
-        "Export a page of a tenant's users, with password hashes and authenticator secrets",
+        "Export a page of a tenant's users, with password hashes, authenticator secrets and passkeys",
     )
 }
 
@@ -168,17 +171,27 @@ fn membership(ExportedMember { member, organization, roles }: &ExportedMember) -
     json!({ "organization": organization, "roles": roles, "permissions": permissions, "joinedAt": member.joined })
 }
 
+fn passkey(passkey: &ForeignPasskey) -> Value {
+    json!({
+        "credentialId": URL_SAFE_NO_PAD.encode(&passkey.credential),
+        "publicKey": URL_SAFE_NO_PAD.encode(passkey.public_key()),
+        "userHandle": URL_SAFE_NO_PAD.encode(&passkey.user_handle),
+        "rpId": passkey.rp_id,
+        "counter": passkey.counter,
+        "name": passkey.name,
+    })
+}
+
 fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
     let ExportedUser {
-        mut user,
+        user,
         password_hash,
         totp_secret,
+        passkeys,
         loses_factor,
         identities,
         memberships,
     } = exported;
-    user.required_actions.extend(loses_factor.then_some(RequiredAction::EnrollMfa));
-    let needs_review = loses_factor && !allows_lost_factors && user.status == Status::Active;
     let profile = user.profile;
     let object = |text: &str| serde_json::from_str::<Value>(text).ok();
     let identities = identities
@@ -200,10 +213,11 @@ fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
         "createdAt": profile.created.to_string(),
         "passwordHash": password_hash,
         "totpSecret": totp_secret.as_ref().map(|secret| secret.expose()),
+        "passkeys": Vec::from_iter(passkeys.iter().map(passkey)),
         "identities": Vec::from_iter(identities),
         // An import must not admit a user who waits for approval.
-        "suspended": user.status != Status::Active || needs_review,
-        "suspendOnce": needs_review.then_some(true),
+        "suspended": user.status != Status::Active,
+        "suspendFor": (loses_factor && !allows_lost_factors).then_some(["second_factor"]),
         "requiredActions": user.required_actions,
         "metadata": object(&profile.metadata),
         "appMetadata": object(&user.app_metadata),
@@ -215,6 +229,13 @@ fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
         line["memberships"] = export.memberships.iter().map(membership).collect();
         line["ssoOnly"] = export.is_sso_only.into();
         line["passwordMigration"] = user.password_migration.into();
+        // Such an export is repeated until a switch, so it also states what the user has removed.
+        line["hasTotp"] = totp_secret.is_some().into();
+        for list in ["passkeys", "identities"] {
+            if line[list].is_null() {
+                line[list] = json!([]);
+            }
+        }
     }
     line
 }
@@ -228,7 +249,7 @@ pub struct ExportUsersRequest {
     #[garde(length(max = 64))]
     #[schema(max_length = 64, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     cursor: Option<String>,
-    /// True if users stay active although they lose a passkey that a rule demands.
+    /// True if users stay active although their passkeys stay behind, because they have not signed in since a reset.
     #[serde(default)]
     #[garde(skip)]
     allow_lost_factors: bool,

@@ -134,7 +134,7 @@ impl View<'_> {
                     .map(|named| Blocker::DirectoryDeactivation(Some(named))),
                 SuspendedBy::Directory(Scope::Tenant) => Some(Blocker::DirectoryDeactivation(None)),
                 SuspendedBy::Ldap => Some(Blocker::LdapDeactivation),
-                SuspendedBy::Server | SuspendedBy::Import => None,
+                SuspendedBy::Server => None,
             });
         }
         Ok(found)

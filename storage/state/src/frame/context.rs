@@ -279,6 +279,19 @@ impl<'c, 't> ApplyContext<'c, 't> {
         }
     }
 
+    /// True if any record differs from its state at a savepoint.
+    pub(crate) fn has_changed_since(&self, savepoint: &Savepoint) -> Result<bool, StorageError> {
+        self.transaction.differs_from(&savepoint.changes)
+    }
+
+    /// The events since a savepoint.
+    pub(crate) fn events_since(
+        &self,
+        savepoint: &Savepoint,
+    ) -> impl Iterator<Item = &PendingEvent> {
+        self.events.iter().skip(savepoint.events).map(|(_, event)| event)
+    }
+
     /// Drops the changes and events since a savepoint. Their reads still count.
     pub(crate) fn roll_back(&mut self, savepoint: Savepoint) {
         self.transaction.roll_back(savepoint.changes);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use garde::Validate;
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::ids::UserId;
 use janua_http::error::{Detail, Error};
 use janua_http::types::fields::{
     Binary, Email, Field, FieldValue, Locale, Metadata, Name, Phone, PictureUrl, Rule, Time,
@@ -14,7 +14,7 @@ use janua_identity::mfa::Seed;
 use janua_identity::passkeys::ForeignPasskey;
 use janua_identity::users::{ForeignLine, ForeignUser};
 use janua_services::hashing;
-use janua_state::features::accounts::{ImportedUser, SuspensionCause};
+use janua_state::features::accounts::import::{ImportedUser, Protections};
 use janua_state::identity::groups::{GroupId, MAX_GROUPS_OF_USER};
 use janua_state::identity::users::{Changes, MAX_PASSKEYS, RequiredAction, User};
 use serde::Deserialize;
@@ -30,7 +30,9 @@ const MAX_HASH_LENGTH: usize = 1024;
 const MAX_IDENTITIES: usize = 20;
 const MAX_CAUSES: usize = 20;
 const MAX_CAUSE_BYTES: usize = 255;
-const MAX_ORGANIZATIONS: usize = 100;
+
+/// The name in `suspendFor` that suspends only an account without a second factor.
+const SECOND_FACTOR: &str = "second_factor";
 
 /// Fields whose loss would let the wrong person sign in. A line fails if one of them is invalid.
 const ESSENTIAL_FIELDS: [&str; 10] = [
@@ -82,7 +84,10 @@ pub fn read(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignUser,
     let has_hash = fields.get("passwordHash").is_some_and(|hash| !hash.is_null());
     let mut user = without_invalid(&mut fields, &ESSENTIAL_FIELDS, losses, parse)?;
     let account = &mut user.account;
-    account.has_unusable_hash = has_hash && account.password.is_none() && account.ldap_id.is_none();
+    if has_hash && account.password.is_none() {
+        // The unusable hash has replaced the password of an earlier import.
+        account.has_password = Some(false);
+    }
     Ok(user)
 }
 
@@ -99,9 +104,8 @@ pub fn read_suspension(mut fields: Fields) -> Option<ForeignUser> {
     });
     let mut user = parse_part(fields)?;
     user.account.email = None;
-    if has_app {
-        user.account.causes.get_or_insert_default().insert(SuspensionCause::SecondFactor);
-    }
+    user.account.required_actions = None;
+    user.account.protections.has_second_factor |= has_app;
     Some(user)
 }
 
@@ -113,9 +117,7 @@ pub fn with_valid_email(mut fields: Fields) -> Fields {
 
 /// True if a user has a cause of a suspension.
 pub fn has_cause(ForeignUser { account, .. }: &ForeignUser) -> bool {
-    account.suspended == Some(true)
-        || account.is_sso_only == Some(true)
-        || account.causes.as_ref().is_some_and(|causes| !causes.is_empty())
+    account.protections != Protections::default()
 }
 
 /// Removes the field `type`. Returns true if the line is a user.
@@ -133,6 +135,7 @@ fn convert_numeric_ids(user: &mut Fields) {
 
 fn parse(fields: &Fields) -> Result<ForeignUser, Error> {
     let body: ImportLine = decode(fields)?;
+    let protections = body.protections();
     let kept_id = body.id.as_deref().and_then(|id| id.parse().ok());
     for (name, id) in [("externalId", &body.external_id), ("formerId", &body.former_id)] {
         if id.as_deref().is_some_and(User::reserves_external_id) {
@@ -165,8 +168,6 @@ fn parse(fields: &Fields) -> Result<ForeignUser, Error> {
     let external_id = body.external_id.or(body.id.filter(|_| kept_id.is_none()).map(escape));
     // A user of Janua's own export keeps the id, and must not receive another `sub`.
     let former_id = body.former_id.or_else(|| external_id.clone().filter(|_| kept_id.is_none()));
-    let has_identities = body.identities.is_some();
-    let identities = body.identities.into_iter().flatten();
     let account = ImportedUser {
         id: UserId::new(0, 0),
         email: body.email.value()?.map(|email| email.to_string()),
@@ -186,28 +187,22 @@ fn parse(fields: &Fields) -> Result<ForeignUser, Error> {
         ldap_id: body.ldap_id,
         totp_seed: None,
         passkeys: None,
-        identities: Vec::new(),
-        organizations: body.organization_ids.value()?.unwrap_or_default(),
-        groups: body.group_ids.value()?.unwrap_or_default(),
-        suspended: body.suspended,
-        suspends_once: body.suspend_once.unwrap_or_default(),
+        identities: None,
+        groups: body.group_ids.value()?,
         required_actions: body.required_actions,
-        causes: body.suspend_for.map(|names| names.into_iter().map(Into::into).collect()),
-        allows_lost_factor: false,
         password_migration: body.password_migration,
-        is_sso_only: body.sso_only,
         memberships: None,
         has_password: body.has_password,
-        has_all_identities: body.has_all_identities == Some(true) && has_identities,
-        has_app: body.has_totp,
-        has_unusable_hash: false,
+        has_no_app: body.has_totp == Some(false),
+        protections,
         former_id: former_id.filter(|id| !id.is_empty()),
         external_id: external_id.filter(|id| !id.is_empty()),
         kept_id,
         created: body.created_at.value()?,
     };
     let passkeys = body.passkeys.as_deref().map(parse_passkeys).transpose()?;
-    let identities = identities.map(|identity| (identity.provider, identity.subject)).collect();
+    let identities =
+        body.identities.map(|all| all.into_iter().map(|it| (it.provider, it.subject)).collect());
     let totp_seed = body.totp_secret.value()?;
     Ok(ForeignUser { account, totp_seed, passkeys, identities })
 }
@@ -222,7 +217,8 @@ fn parse_passkeys(sent: &[ImportedPasskey]) -> Result<Vec<ForeignPasskey>, Error
     Ok(passkeys)
 }
 
-/// A user to be imported. A line with an unknown field fails. An absent field removes nothing.
+/// A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
+/// present is complete.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({
@@ -281,21 +277,18 @@ pub struct ImportLine {
     /// the hash with Argon2id.
     #[garde(dive)]
     password_hash: Option<PasswordHash>,
-    /// False removes the password of an earlier import. So does true without a hash, if the line verifies the address.
+    /// With `overwrite`, false removes the password. So does true without a hash, if the line verifies the address.
     #[garde(skip)]
     has_password: Option<bool>,
-    /// False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+    /// With `overwrite`, false removes the authenticator app. True without `totpSecret` suspends a user who has no
     /// second factor in Janua.
     #[garde(skip)]
     has_totp: Option<bool>,
-    /// True removes the identities of earlier imports that `identities` lacks.
-    #[garde(skip)]
-    has_all_identities: Option<bool>,
     /// True if the hook `password` verifies the first password of a user without a hash.
     #[garde(skip)]
     password_migration: Option<bool>,
-    /// True if the former system admits the user only by single sign-on. That suspends the user, except a managed member
-    /// of an organization with `ssoRequired` and without `ssoFallback`.
+    /// True if the former system admits the user only by single sign-on. That suspends the user, unless the email
+    /// address is in a verified domain of an organization with `ssoRequired`.
     #[garde(skip)]
     sso_only: Option<bool>,
     /// Id of the LDAP entry to which a new account belongs, such as its `entryUUID` or `objectGUID`
@@ -307,19 +300,18 @@ pub struct ImportLine {
     /// Other parameters need a URI, such as `otpauth://totp/?secret=…&algorithm=SHA256&digits=8&period=60`.
     #[garde(dive)]
     totp_secret: Option<TotpSecret>,
-    /// Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import.
+    /// All passkeys of the user. They work only if they were registered for the tenant's `webauthn.rpId`.
     #[garde(dive)]
     #[schema(max_items = 50)]
     passkeys: Option<Vec<ImportedPasskey>>,
-    /// Accounts at providers with which the user signs in; at most one for each provider.
+    /// All accounts at providers with which the user signs in; at most one for each provider.
     #[garde(dive, custom(distinct_providers))]
     #[schema(max_items = 20)]
     identities: Option<Vec<ImportedIdentity>>,
-    /// True if the former system has banned the user. False lifts the suspension of an earlier import.
+    /// True if the former system has banned the user. No import lifts a suspension.
     #[garde(skip)]
     suspended: Option<bool>,
-    /// True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
-    /// suspend a user whom you have reactivated.
+    /// Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`.
     #[garde(skip)]
     suspend_once: Option<bool>,
     /// All protections that the user has in the former system, and may lack in Janua. Each suspends the user until you
@@ -337,12 +329,28 @@ pub struct ImportLine {
     /// Custom data that users cannot change.
     #[garde(dive)]
     app_metadata: Option<Metadata>,
-    /// Organizations in which the user becomes a `member`. A secret key needs `members:write` for them.
-    #[garde(dive)]
-    organization_ids: Option<OrganizationIds>,
-    /// Groups that the user joins. A secret key needs `groups:write` for them.
+    /// All groups of the tenant that the user belongs to, except those of a directory.
     #[garde(dive)]
     group_ids: Option<GroupIds>,
+}
+
+impl ImportLine {
+    fn protections(&self) -> Protections {
+        let causes = self.suspend_for.as_deref().unwrap_or_default();
+        let must_enroll =
+            self.required_actions.iter().flatten().any(|it| *it == RequiredAction::EnrollMfa);
+        let is_suspended = self.suspended == Some(true);
+        let is_for_factor = is_suspended && self.suspend_once == Some(true) && must_enroll;
+        Protections {
+            is_blocked: (is_suspended && !is_for_factor)
+                || causes.iter().any(|it| it != SECOND_FACTOR),
+            has_second_factor: is_for_factor
+                || self.has_totp == Some(true)
+                || self.totp_secret.is_some()
+                || causes.iter().any(|it| it == SECOND_FACTOR),
+            is_sso_only: self.sso_only == Some(true),
+        }
+    }
 }
 
 /// A passkey that was registered at another server.
@@ -358,6 +366,11 @@ pub struct ImportedPasskey {
     /// User handle that the other server has given to the authenticator, base64url.
     #[garde(dive)]
     user_handle: Binary,
+    /// Relying party id for which it was registered. With another one than the tenant's, the passkey is left out, and
+    /// counts as a lost second factor.
+    #[garde(length(bytes, max = 253))]
+    #[schema(max_length = 253, example = "id.example.com")]
+    rp_id: Option<String>,
     /// Signature counter at the last use.
     #[garde(skip)]
     #[schema(example = 0)]
@@ -372,7 +385,9 @@ impl ImportedPasskey {
         let [id, key, handle] =
             [&self.credential_id, &self.public_key, &self.user_handle].map(|it| it.value().ok());
         let mut passkey = ForeignPasskey::new(id?, &key?, handle?)?;
-        (passkey.counter, passkey.name) = (self.counter.unwrap_or(0), self.name.value().ok()?);
+        passkey.rp_id.clone_from(&self.rp_id);
+        passkey.counter = self.counter.unwrap_or(0);
+        passkey.name = self.name.value().ok()?;
         Some(passkey)
     }
 }
@@ -453,27 +468,6 @@ impl Rule for TotpSecretRule {
 
     fn schema() -> impl Into<Schema> {
         string("JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP")
-    }
-}
-
-/// A list of organizations.
-type OrganizationIds = Field<OrganizationIdsRule>;
-
-struct OrganizationIdsRule;
-
-impl Rule for OrganizationIdsRule {
-    type Sent = Vec<String>;
-    type Value = Vec<OrganizationId>;
-
-    fn parse(ids: &Vec<String>) -> Result<Self::Value, Violation> {
-        let parsed: Option<Vec<_>> = ids.iter().map(|id| id.parse().ok()).collect();
-        let parsed = parsed.filter(|ids| ids.len() <= MAX_ORGANIZATIONS);
-        parsed.ok_or_else(|| Violation::new("must be at most 100 ids of organizations"))
-    }
-
-    fn schema() -> impl Into<Schema> {
-        let id = string("org_01jhmz5ajs9p9tbgc0n4d5x9xq");
-        ArrayBuilder::new().items(id).max_items(Some(MAX_ORGANIZATIONS))
     }
 }
 

@@ -16,6 +16,7 @@ use janua_http::request::lines::{Line, Lines};
 use janua_http::request::query::Query;
 use janua_http::response::output::Data;
 use janua_identity::users::{BATCH, ForeignLine, ImportStart, RunningImport, Users};
+use janua_state::features::accounts::import::ImportOptions;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -39,6 +40,9 @@ pub struct ImportQuery {
     dry_run: bool,
     /// Adds `results`, with one entry for each line. The body then has at most 10,000 lines.
     report: bool,
+    /// Lets each line replace what it states of an existing user, organization, role or permission. An account that has
+    /// signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+    overwrite: bool,
     /// Suspends no user for the loss of a second factor. The password alone then sets up a new one.
     allow_lost_factors: bool,
 }
@@ -112,10 +116,14 @@ async fn import<T: LineFormat>(
 ) -> Result<Data<Imported>, Error> {
     let context = call.context();
     let tenant = call.tenant()?;
+    let options = ImportOptions {
+        overwrites: query.overwrite,
+        allows_lost_factors: query.allow_lost_factors,
+    };
     let start = if query.dry_run {
-        ImportStart::New(Users::of(tenant).begin_dry_run().await?)
+        ImportStart::New(Users::of(tenant).begin_dry_run(options).await?)
     } else {
-        Users::of(tenant).begin_import(&context).await?
+        Users::of(tenant).begin_import(&context, options).await?
     };
     match start {
         ImportStart::New(import) => import_lines(&context, import, lines, &query).await.map(Data),
@@ -162,10 +170,7 @@ async fn import_lines<T: LineFormat>(
                 (fields().ok().and_then(T::read_restrictions), None)
             }
         };
-        if let Some(mut content) = content {
-            if let ForeignLine::User(user) = &mut content {
-                user.account.allows_lost_factor = query.allow_lost_factors;
-            }
+        if let Some(content) = content {
             batch.push(ParsedLine { number: line.number(), content, losses });
         }
         if batch.len() >= BATCH {

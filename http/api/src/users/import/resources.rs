@@ -64,8 +64,7 @@ impl TenantImportLine {
         let mut user = typed("user", schema_of::<ImportLine>());
         user.required.retain(|name| name != "type");
         let list = ArrayBuilder::new().items(Ref::from_schema_name(MembershipLine::name()));
-        let text =
-            "All memberships of the user. An imported membership ends if a later list lacks it.";
+        let text = "All memberships of the user. With `overwrite`, those in other imported organizations end.";
         user.properties.insert(memberships::FIELD.into(), list.description(Some(text)).into());
         [
             ("UserLine", user),
@@ -269,7 +268,7 @@ struct OrganizationLine {
     /// Time of creation in the former system.
     #[garde(dive)]
     created_at: Option<Time>,
-    /// All domains of the organization. An imported domain ends if a later list lacks it.
+    /// All domains of the organization. With `overwrite`, the others end.
     #[garde(skip)]
     #[schema(value_type = Option<Vec<DomainLine>>)]
     domains: Option<Vec<Value>>,
@@ -279,7 +278,7 @@ struct OrganizationLine {
 }
 
 /// The role mapping of an imported organization. It names roles by key, as memberships do, so its custom roles must
-/// have come earlier: repeat the organization's line after them.
+/// have come earlier: send it in a second line of the organization, after them.
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 struct RoleMappingLine {

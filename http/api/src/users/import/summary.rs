@@ -35,8 +35,8 @@ pub struct ImportError {
     /// Line number, starting at 1.
     #[schema(example = 17)]
     line: u64,
-    /// Error code, as in the error responses of the API, or `kept` for values that stay as they are in Janua,
-    /// `membership_lost` or `sso_lost`.
+    /// Error code, as in the error responses of the API, or `differs` for a line that needs `overwrite`,
+    /// `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
     #[schema(example = "email_already_exists")]
     code: String,
     /// The reason. It begins with the name of the field if the user was imported without it.
@@ -64,6 +64,10 @@ pub struct ImportedLine {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     mfa_enabled: Option<bool>,
+    /// True if the account had signed in before the line; otherwise absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    signed_in: Option<bool>,
     /// All errors of the line.
     errors: Vec<ImportError>,
 }
@@ -84,15 +88,7 @@ impl Imported {
     }
 
     /// Adds the outcome of a valid line. `losses` are its fields that were left out.
-    pub fn add_outcome(&mut self, line: u64, outcome: ImportOutcome, mut losses: Vec<Detail>) {
-        match outcome.rejection {
-            Some(Rejection::OrganizationIdTaken) => {
-                let detail = Detail::new("id", "belongs to another organization");
-                return self.add_failure(line, &Error::invalid(vec![detail]));
-            }
-            Some(rejection) => return self.add_failure(line, &rejection.into()),
-            None => {}
-        }
+    pub fn add_outcome(&mut self, line: u64, outcome: ImportOutcome, losses: Vec<Detail>) {
         let result = match outcome.result {
             ImportResult::Created => LineResult::Created,
             ImportResult::Updated => LineResult::Updated,
@@ -120,51 +116,27 @@ impl Imported {
                 let detail = Detail::new("passkeys", "has a passkey of another account");
                 return self.add_failure(line, &Error::invalid(vec![detail]));
             }
+            ImportResult::Rejected(Rejection::OrganizationIdTaken) => {
+                let detail = Detail::new("id", "belongs to another organization");
+                return self.add_failure(line, &Error::invalid(vec![detail]));
+            }
+            ImportResult::Rejected(rejection) => return self.add_failure(line, &rejection.into()),
             ImportResult::Deleted => {
                 let message = "The user was deleted after an earlier import, and is not restored";
                 return self.add_failure(line, &Error::new(Code::ResourceNotFound, message));
             }
         };
-        let reason = "is not applied, because the account has changed since its import";
-        if outcome.has_lost_totp {
-            let effect = if outcome.is_suspended { "; the account is suspended" } else { "" };
-            losses.push(Detail::new("totpSecret", format!("{reason}{effect}")));
-        }
-        losses.extend(outcome.has_lost_passkey.then(|| Detail::new("passkeys", reason)));
-        losses.extend(outcome.lost_identities.iter().map(|provider| {
-            let reason = "is not a provider of the tenant, or another user has the identity";
-            Detail::new("identities", format!("{provider} {reason}"))
-        }));
-        losses.extend(outcome.lost_memberships.iter().map(|id| {
-            Detail::new("organizationIds", format!("{id} does not exist, or rejects the member"))
-        }));
-        losses.extend(outcome.lost_groups.iter().map(|id| {
-            let causes = "the account has changed since its import, or the group is missing, managed or one too many";
-            Detail::new("groupIds", format!("the membership in {id} is not updated: {causes}"))
-        }));
         let errors = losses.into_iter().map(|loss| self.list(line, &Error::invalid(vec![loss])));
         let mut errors: Vec<_> = errors.collect();
         for (code, message) in outcome.losses.into_iter().map(describe) {
             errors.push(self.push(ImportError { line, code: code.into(), message }));
         }
-        if !outcome.kept.is_empty() {
-            let has_account_part =
-                outcome.kept.iter().any(|name| !name.starts_with("memberships."));
-            let fields = Vec::from_iter(outcome.kept).join(", ");
-            let cause = match outcome.user.filter(|_| has_account_part) {
-                Some(_) => {
-                    "the user has signed in, or this part of the account has changed in Janua"
-                }
-                None => "it was made, changed or removed in Janua",
-            };
-            let message = format!("{fields}: not applied, because {cause}");
-            errors.push(self.push(ImportError { line, code: "kept".into(), message }));
-        }
         self.imported += 1;
         let id = outcome.user.map(|id| id.to_string()).or(outcome.resource);
-        let [suspended, mfa_enabled] =
-            [outcome.is_suspended, outcome.has_app].map(|is_set| is_set.then_some(true));
-        self.report(ImportedLine { line, id, result, suspended, mfa_enabled, errors });
+        let [suspended, mfa_enabled, signed_in] =
+            [outcome.is_suspended, outcome.has_app, outcome.has_signed_in]
+                .map(|is_set| is_set.then_some(true));
+        self.report(ImportedLine { line, id, result, suspended, mfa_enabled, signed_in, errors });
     }
 
     /// Adds a line that was not imported.
@@ -176,6 +148,7 @@ impl Imported {
             result: LineResult::Failed,
             suspended: None,
             mfa_enabled: None,
+            signed_in: None,
             errors,
         });
     }
@@ -223,6 +196,35 @@ fn describe(loss: ImportLoss) -> (&'static str, String) {
         _ => format!("{first} and {} more are", count - 1),
     };
     let message = match loss {
+        ImportLoss::Differs(events) => {
+            let events = Vec::from_iter(events).join(", ");
+            let effect = if events.is_empty() { events } else { format!(" ({events})") };
+            return (
+                "differs",
+                format!("The line differs from Janua, and only `overwrite` applies it{effect}"),
+            );
+        }
+        ImportLoss::Release => {
+            let message = "The account stays suspended, although its line has no cause; no import reactivates an account";
+            return ("still_suspended", message.into());
+        }
+        ImportLoss::Passkeys => {
+            let message = "passkeys: are for another relying party id than the tenant's webauthn.rpId, and are left out";
+            return ("second_factor_lost", message.into());
+        }
+        ImportLoss::Identity(provider) => {
+            format!(
+                "identities: {provider} is not a provider of the tenant, or another user has the identity"
+            )
+        }
+        ImportLoss::Group(id) => {
+            format!("groupIds: {id} is missing, managed by a directory, or one too many")
+        }
+        ImportLoss::RolesByGroups(organization) => {
+            format!(
+                "memberships.{organization}: stays as it is, because groups decide the member's roles"
+            )
+        }
         ImportLoss::Slug(slug) => {
             format!("slug: another organization has it, so the slug is {slug}")
         }
@@ -266,7 +268,7 @@ fn describe(loss: ImportLoss) -> (&'static str, String) {
             );
         }
         ImportLoss::SingleSignOn => {
-            let message = "ssoOnly: the account is suspended, because it is no member of a closed organization that has verified its domain";
+            let message = "ssoOnly: the account is suspended, because no organization with ssoRequired has verified its domain";
             return ("sso_lost", message.into());
         }
     };

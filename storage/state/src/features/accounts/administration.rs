@@ -64,6 +64,25 @@ pub struct UpdateAccount {
     pub required_actions: Option<BTreeSet<RequiredAction>>,
 }
 
+impl UpdateAccount {
+    /// Creates an update that changes nothing.
+    pub fn of(user: UserId) -> Self {
+        Self {
+            user,
+            changes: Changes::default(),
+            email: None,
+            username: None,
+            email_verified: None,
+            phone_verified: None,
+            external_id: None,
+            app_metadata: None,
+            password: None,
+            password_migration: None,
+            required_actions: None,
+        }
+    }
+}
+
 impl std::fmt::Debug for UpdateAccount {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("UpdateAccount").field("user", &self.user).finish_non_exhaustive()
@@ -218,6 +237,16 @@ impl Command for Manage {
 
 /// Resets an account, and informs its user. The address and the memberships stay as they are.
 fn reset_account(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    let is_reported = reset_without_notice(context, user)?;
+    let notice = Notice::new(NoticeKind::AccountReset, user).filter(|_| is_reported);
+    Ok(notice.map_or(Ok(()), |notice| notice.send(context))?)
+}
+
+/// Resets an account for the backend. Returns true if this has caused an event. The caller saves the user.
+pub(super) fn reset_without_notice(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<bool, ApplyError> {
     // No budget limits a reset, so its repetition must not use up the last space.
     let is_reported = context.has_space()
         || user.sessions > 0
@@ -230,8 +259,7 @@ fn reset_account(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<
     // The thief of the account may read a former address.
     email_verification::end_undo_links(context, user.profile.id)?;
     unlock(context, user)?;
-    let notice = Notice::new(NoticeKind::AccountReset, user).filter(|_| is_reported);
-    Ok(notice.map_or(Ok(()), |notice| notice.send(context))?)
+    Ok(is_reported)
 }
 
 /// Approves an account, or ends its suspension. For an active one, it ends those of the memberships.

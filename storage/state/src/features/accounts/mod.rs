@@ -7,7 +7,7 @@ pub use administration::{
     Action, Create, Credential, Delete, EndSessions, Manage, Reactivate, RemoveCredential, Unlock,
     UpdateAccount,
 };
-pub use import::{Import, ImportOutcome, ImportResult, ImportedUser, SuspensionCause};
+pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
 use serde::{Deserialize, Serialize};
 
 use crate::features::phones;
@@ -33,13 +33,10 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<RemoveCredential>(),
     ],
     records: &[
-        RecordType::of::<import::ImportedAccount>(),
-        RecordType::of::<import::DefinitionOrigin>(),
         RecordType::of::<import::CustomRoleOrigin>(),
         RecordType::of::<import::OrganizationOrigin>(),
         RecordType::of::<import::FormerOrganizationId>(),
     ],
-    callbacks: import::CALLBACKS,
     ..Capability::EMPTY
 };
 

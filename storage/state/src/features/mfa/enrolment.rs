@@ -151,7 +151,7 @@ pub(crate) fn import_app(
     Ok(true)
 }
 
-/// Removes the app of an earlier import. Returns true if there was one. The caller saves the user.
+/// Removes the app for an import, without a mail. Returns true if there was one. The caller saves the user.
 pub(crate) fn remove_imported_app(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,

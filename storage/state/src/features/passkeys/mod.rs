@@ -165,26 +165,29 @@ pub(crate) fn remove_all(
     Ok(!passkeys.is_empty())
 }
 
-/// Replaces the passkeys of an earlier import, without a mail. Returns true if they have changed.
+/// Makes these the passkeys of a user, without a mail. Returns true if this is a change.
 ///
+/// A passkey that the user has already keeps its record, because its counter is newer than that of an export.
 /// The caller has checked that no other account has one of them.
 pub(crate) fn import(
     context: &mut ApplyContext<'_, '_>,
     user: UserId,
-    passkeys: Vec<Passkey>,
+    mut passkeys: Vec<Passkey>,
 ) -> Result<bool, StorageError> {
-    let before = context.list::<Passkey>(user)?;
-    before.iter().for_each(|passkey| passkey.delete(context));
-    for passkey in passkeys {
-        let first =
-            before.iter().find(|it| it.credential == passkey.credential).unwrap_or(&passkey);
-        let id = first.id;
-        let created = first.created;
-        let credential = SecretHash::of_bytes(&passkey.credential);
-        context.put::<CredentialOwner>(credential, &CredentialOwner { user, id })?;
-        Passkey { id, user, created, ..passkey }.save(context)?;
+    let mut has_removed = false;
+    for present in context.list::<Passkey>(user)? {
+        if passkeys.extract_if(.., |it| it.credential == present.credential).count() == 0 {
+            present.delete(context);
+            has_removed = true;
+        }
     }
-    Ok(context.list::<Passkey>(user)? != before)
+    let has_changed = has_removed || !passkeys.is_empty();
+    for passkey in passkeys {
+        let credential = SecretHash::of_bytes(&passkey.credential);
+        context.put::<CredentialOwner>(credential, &CredentialOwner { user, id: passkey.id })?;
+        Passkey { user, ..passkey }.save(context)?;
+    }
+    Ok(has_changed)
 }
 
 impl Passkey {

@@ -267,8 +267,6 @@ pub enum SuspendedBy {
     Directory(Scope),
     /// The LDAP directory of the account, in which its entry is disabled, expired or missing.
     Ldap,
-    /// An import.
-    Import,
 }
 
 /// The entry of a directory to which an account belongs.

@@ -1,6 +1,6 @@
 //! Suspension and approval of accounts.
 //!
-//! Invariant: a suspension belongs to its author. A directory or an import ends only its own; a server ends all.
+//! Invariant: a suspension belongs to its author. A directory ends only its own; a server ends all.
 
 use super::{REACTIVATED, SUSPENDED, Status, SuspendedBy, UPDATED, User};
 use crate::frame::command::ApplyError;
@@ -48,7 +48,7 @@ pub fn reactivate(
         user.status = Status::Active;
         proofs::revoke_tokens(context, user)?;
         context.record(PendingEvent::new(REACTIVATED, user.profile.id));
-    } else if matches!(author, SuspendedBy::Ldap | SuspendedBy::Import) {
+    } else if author == SuspendedBy::Ldap {
         context.record(PendingEvent::new(UPDATED, user.profile.id).with("fields", "suspension"));
     }
     for ended in before.difference(&user.suspended_by) {

@@ -243,7 +243,8 @@ impl World {
 
 impl Import {
     pub fn of_users(users: impl IntoIterator<Item = ImportedUser>) -> Self {
-        Self { lines: users.into_iter().map(|user| ImportedLine::User(user.into())).collect() }
+        let lines = users.into_iter().map(|user| ImportedLine::User(user.into())).collect();
+        Self { lines, ..Self::default() }
     }
 }
 
@@ -266,20 +267,13 @@ impl ImportedUser {
             ldap_id: None,
             totp_seed: None,
             passkeys: None,
-            identities: Vec::new(),
-            organizations: Vec::new(),
-            groups: Vec::new(),
-            suspended: None,
-            suspends_once: false,
+            identities: None,
+            groups: None,
             password_migration: None,
-            is_sso_only: None,
             memberships: None,
             has_password: None,
-            has_all_identities: false,
-            has_app: None,
-            has_unusable_hash: false,
-            causes: None,
-            allows_lost_factor: false,
+            has_no_app: false,
+            protections: Default::default(),
             required_actions: None,
         }
     }

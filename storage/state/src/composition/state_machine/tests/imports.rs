@@ -4,8 +4,8 @@ use janua_base::ids::OrganizationId;
 
 use super::*;
 use crate::features::accounts::import::{
-    Import, ImportResult, ImportedLine, ImportedMembership, ImportedOrganization,
-    ImportedPermission, ImportedRole, ImportedUser,
+    Import, ImportLoss, ImportOptions, ImportResult, ImportedLine, ImportedMembership,
+    ImportedOrganization, ImportedPermission, ImportedRole, ImportedUser, Protections,
 };
 use crate::frame::permission::{Permission, Permissions};
 use crate::identity::organizations::{self, Member, Organization, SettingsChanges};
@@ -79,11 +79,12 @@ fn product(name: &str, is_complete: bool) -> Import {
     let member = ImportedUser {
         kept_id: Some(user(1)),
         former_id: Some("ada".into()),
-        is_sso_only: Some(true),
+        protections: Protections { is_sso_only: true, ..Protections::default() },
         memberships: Some(Vec::from_iter(is_complete.then_some(membership))),
         ..ImportedUser::with_email(user(2), "ada@acme.example".into())
     };
     Import {
+        options: ImportOptions { overwrites: true, ..ImportOptions::default() },
         lines: vec![
             ImportedLine::Permission(ImportedPermission(permission)),
             ImportedLine::Organization(organization.into()),
@@ -105,12 +106,23 @@ fn each_type_is_created_repeated_and_updated() {
         let events = world.events().len();
         let outcomes =
             world.propose_as(Principal::Operator, product(name, is_complete)).expect("an import");
-        assert!(
-            outcomes.iter().all(|it| it.result == result && it.rejection.is_none()),
-            "{outcomes:?}"
-        );
+        assert!(outcomes.iter().all(|it| it.result == result), "{outcomes:?}");
         assert_eq!(world.events().len() == events, result == ImportResult::Unchanged);
         assert_eq!(world.get::<Member>((acme(), user(1))).is_some(), is_complete);
         assert_eq!(outcomes[4].is_suspended, !is_complete);
     }
+}
+
+#[test]
+fn without_overwriting_each_type_only_reports_its_difference() {
+    let mut world = World::new();
+    world.propose_as(Principal::Operator, product("First", true)).expect("an import");
+    let events = world.events().len();
+    let second = Import { options: ImportOptions::default(), ..product("Second", false) };
+    for outcome in world.propose_as(Principal::Operator, second).expect("an import") {
+        assert!(matches!(outcome.losses[..], [ImportLoss::Differs(_)]), "{outcome:?}");
+        assert_eq!(outcome.result, ImportResult::Unchanged);
+    }
+    assert_eq!(world.events().len(), events);
+    assert!(world.get::<Member>((acme(), user(1))).is_some());
 }

@@ -1,16 +1,13 @@
 //! Import of permissions and roles.
 
-use std::collections::BTreeSet;
-
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
-use super::digests::{Comparison, PartDigests, ShortDigest};
-use super::{ImportLoss, ImportOutcome};
+use super::{ImportLoss, ImportOptions, ImportOutcome, change_existing};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::permission::{Permission, Permissions};
+use crate::frame::permission::Permissions;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::configuration::Mark;
@@ -22,31 +19,11 @@ use crate::identity::roles::{
 /// Maximum number of characters of a role's name before a suffix.
 const MAX_NAME_STEM: usize = 80;
 
-/// An imported permission or tenant role. The record outlasts it, so that no import undoes its deletion.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DefinitionOrigin(PartDigests);
-
-impl Record for DefinitionOrigin {
-    const KIND: u16 = 286;
-    const BOUND: Bound = Bound::Servers;
-    /// See [`Mark::path`].
-    type Key<'a> = &'a str;
-}
-
-impl DefinitionOrigin {
-    /// The digests of the last import. A configuration document takes the definition away from imports.
-    fn read(view: &View<'_>, path: &str) -> Result<Option<PartDigests>, StorageError> {
-        let is_managed = view.contains::<Mark>(path)?;
-        Ok(view.get::<Self>(path)?.filter(|_| !is_managed).map(|origin| origin.0))
-    }
-}
-
-/// An imported custom role, by its key in the source. The record outlasts the role.
+/// The id of an imported custom role, by its key in the source. The role may have been deleted since.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomRoleOrigin {
     pub key: RoleKey,
     pub id: CustomRoleId,
-    digests: PartDigests,
 }
 
 impl Record for CustomRoleOrigin {
@@ -64,38 +41,42 @@ impl ImportedPermission {
     pub(super) fn import(
         self,
         context: &mut ApplyContext<'_, '_>,
-        outcome: &mut ImportOutcome,
-    ) -> Result<(), ApplyError> {
-        let id = self.0.permission.to_string();
-        let line = self.0;
-        let path = Mark::path(PermissionDefinition::SECTION, &id);
-        let present = context.get::<PermissionDefinition>(&id)?;
-        let wanted =
-            line.clone().merge_into(present.clone().unwrap_or_else(|| PermissionDefinition {
+        options: ImportOptions,
+    ) -> Result<ImportOutcome, ApplyError> {
+        let Self(line) = self;
+        let id = line.permission.to_string();
+        let outcome = if let Some(present) = context.get::<PermissionDefinition>(&id)? {
+            change_existing(context, options, |context, _| {
+                if line.apply(context)? != present {
+                    require_unmanaged(context, options, PermissionDefinition::SECTION, &id)?;
+                }
+                Ok(())
+            })?
+        } else {
+            let defaults = PermissionDefinition {
                 permission: line.permission.clone(),
                 name: id.clone(),
                 description: String::new(),
                 category: PermissionDefinition::DEFAULT_CATEGORY.into(),
                 roles: vec![SystemRole::Owner],
-            }));
-        let part = Comparison {
-            imported: DefinitionOrigin::read(&context.view(), &path)?,
-            present: present.as_ref().map(ShortDigest::of).transpose()?,
-            source: ShortDigest::of(&line)?,
-            differs: present.as_ref() != Some(&wanted),
+            };
+            line.merge_into(defaults).define_or_take_over(context)?;
+            ImportOutcome::created(Vec::new())
         };
-        if part.admits("permission", outcome) {
-            context.put(
-                path.as_str(),
-                &DefinitionOrigin(part.saved(ShortDigest::of(&wanted)?, outcome)),
-            )?;
-            match present {
-                Some(_) => drop(line.apply(context)?),
-                None => wanted.define_or_take_over(context)?,
-            }
-        }
-        outcome.resource = context.contains::<PermissionDefinition>(&id)?.then_some(id);
-        Ok(())
+        Ok(outcome.of_resource(id))
+    }
+}
+
+/// Refuses to overwrite what a configuration document manages, because its next run would undo the change.
+fn require_unmanaged(
+    context: &ApplyContext<'_, '_>,
+    options: ImportOptions,
+    section: &str,
+    id: &str,
+) -> Result<(), ApplyError> {
+    match context.get::<Mark>(&Mark::path(section, id))? {
+        Some(mark) if options.overwrites => Err(Rejection::ManagedBySource(mark.source).into()),
+        _ => Ok(()),
     }
 }
 
@@ -113,143 +94,117 @@ pub struct ImportedRole {
 }
 
 /// The values of a custom role or a tenant role.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq)]
 struct RoleValues {
     name: String,
     description: String,
     permissions: Permissions,
 }
 
-impl RoleValues {
-    fn digest(&self) -> Result<ShortDigest, StorageError> {
-        ShortDigest::of(&(&self.name, &self.description, sorted(&self.permissions)))
-    }
-}
-
 impl ImportedRole {
     pub(super) fn import(
         self,
         context: &mut ApplyContext<'_, '_>,
-        outcome: &mut ImportOutcome,
-    ) -> Result<(), ApplyError> {
+        options: ImportOptions,
+    ) -> Result<ImportOutcome, ApplyError> {
         let Some(former_id) = &self.organization else {
-            return self.import_for_tenant(context, outcome);
+            return self.import_for_tenant(context, options);
         };
         let organization = context.view().imported_organization(former_id)?;
-        let Some(organization) = organization else {
-            return Err(Rejection::OrganizationNotFound.into());
-        };
-        if !context.view().has_organization(organization)? {
-            outcome.kept.insert("organization".into());
-            return Ok(());
-        }
+        let organization = organization.ok_or(Rejection::OrganizationNotFound)?;
         let key = self.key;
-        let origin = context.get::<CustomRoleOrigin>((organization, self.key))?;
-        let id = origin.as_ref().map_or(self.new_id, |origin| origin.id);
-        let present = context.get::<Role>((organization, id))?.map(
-            |Role { name, description, permissions, .. }| RoleValues {
-                name,
-                description,
-                permissions,
-            },
-        );
-        let (part, wanted) =
-            self.compare(context, origin.map(|it| it.digests), present, outcome)?;
-        if part.admits("role", outcome) {
-            let digests = part.saved(wanted.digest()?, outcome);
-            context.put((organization, key), &CustomRoleOrigin { key, id, digests })?;
-            let RoleValues { name, description, permissions } = wanted;
-            if part.present.is_none() {
-                let role = Role { id, name, description, permissions, created: context.now };
-                context.apply_in(organization, CreateRole { role })?;
-            } else if part.differs {
-                let name = Some(name);
-                let description = Some(description);
-                let permissions = Some(permissions);
-                context
-                    .apply_in(organization, UpdateRole { id, name, description, permissions })?;
+        let origin = context.get::<CustomRoleOrigin>((organization, key))?;
+        let present = origin.map_or(Ok(None), |it| context.get::<Role>((organization, it.id)))?;
+        let Some(Role { id, name, description, permissions, .. }) = present else {
+            let id = self.new_id;
+            let mut losses = Vec::new();
+            let RoleValues { name, description, permissions } =
+                self.merge_into(context, None, &mut losses)?;
+            let role = Role { id, name, description, permissions, created: context.now };
+            context.apply_in(organization, CreateRole { role })?;
+            context.put((organization, key), &CustomRoleOrigin { key, id })?;
+            return Ok(ImportOutcome::created(losses).of_resource(id));
+        };
+        let present = RoleValues { name, description, permissions };
+        let outcome = change_existing(context, options, |context, losses| {
+            let wanted = self.merge_into(context, Some(present.clone()), losses)?;
+            if wanted != present {
+                let update = UpdateRole {
+                    id,
+                    name: Some(wanted.name),
+                    description: Some(wanted.description),
+                    permissions: self.permissions.as_ref().map(|_| wanted.permissions),
+                };
+                context.apply_in(organization, update)?;
             }
-        }
-        outcome.resource = context.contains::<Role>((organization, id))?.then(|| id.to_string());
-        Ok(())
+            Ok(())
+        })?;
+        Ok(outcome.of_resource(id))
     }
 
     fn import_for_tenant(
         &self,
         context: &mut ApplyContext<'_, '_>,
-        outcome: &mut ImportOutcome,
-    ) -> Result<(), ApplyError> {
+        options: ImportOptions,
+    ) -> Result<ImportOutcome, ApplyError> {
         let key = self.key;
-        let path = Mark::path(TenantRole::SECTION, self.key.as_str());
-        let imported = DefinitionOrigin::read(&context.view(), &path)?;
-        let present = context.get::<TenantRole>(key)?.map(
-            |TenantRole { name, description, permissions, .. }| RoleValues {
-                name,
-                description,
-                permissions,
-            },
-        );
-        let (part, wanted) = self.compare(context, imported, present, outcome)?;
-        if part.admits("role", outcome) {
-            context.put(path.as_str(), &DefinitionOrigin(part.saved(wanted.digest()?, outcome)))?;
-            let RoleValues { name, description, permissions } = wanted;
-            if part.present.is_none() {
-                CreateTenantRole { key, name, description, permissions }.apply(context)?;
-            } else if part.differs {
-                let name = Some(name);
-                let description = Some(description);
-                let permissions = Some(permissions);
-                UpdateTenantRole { key, name, description, permissions }.apply(context)?;
+        let Some(role) = context.get::<TenantRole>(key)? else {
+            let mut losses = Vec::new();
+            let RoleValues { name, description, permissions } =
+                self.merge_into(context, None, &mut losses)?;
+            let role = CreateTenantRole { key, name, description, permissions }.apply(context)?;
+            return Ok(ImportOutcome::created(losses).of_resource(role.id()));
+        };
+        let id = role.id();
+        let TenantRole { name, description, permissions, .. } = role;
+        let present = RoleValues { name, description, permissions };
+        let outcome = change_existing(context, options, |context, losses| {
+            let wanted = self.merge_into(context, Some(present.clone()), losses)?;
+            if wanted != present {
+                require_unmanaged(context, options, TenantRole::SECTION, key.as_str())?;
+                let update = UpdateTenantRole {
+                    key,
+                    name: Some(wanted.name),
+                    description: Some(wanted.description),
+                    permissions: self.permissions.as_ref().map(|_| wanted.permissions),
+                };
+                update.apply(context)?;
             }
-        }
-        outcome.resource = context.get::<TenantRole>(key)?.map(|role| role.id().to_string());
-        Ok(())
+            Ok(())
+        })?;
+        Ok(outcome.of_resource(id))
     }
 
-    /// Compares the role with its line, and returns the values that it would have afterwards.
-    fn compare(
+    /// Returns the values that a present or new role has after this line.
+    fn merge_into(
         &self,
         context: &ApplyContext<'_, '_>,
-        imported: Option<PartDigests>,
         present: Option<RoleValues>,
-        outcome: &mut ImportOutcome,
-    ) -> Result<(Comparison, RoleValues), ApplyError> {
-        let view = context.view();
-        let before = present.as_ref().map(RoleValues::digest).transpose()?;
+        losses: &mut Vec<ImportLoss>,
+    ) -> Result<RoleValues, ApplyError> {
+        let name = self.name.as_deref().or(present.is_none().then_some(self.key.as_str()));
         let mut wanted = present.unwrap_or_default();
-        let name = self.name.as_deref().or(before.is_none().then_some(self.key.as_str()));
         if let Some(name) = name.filter(|name| *name != wanted.name) {
             wanted.name = name.into();
-            if view.reserves_role_name(name, self.organization.is_some())? {
+            if context.view().reserves_role_name(name, self.organization.is_some())? {
                 wanted.name = format!("{name:.MAX_NAME_STEM$} (imported)");
-                outcome.losses.push(ImportLoss::RoleName(wanted.name.clone()));
+                losses.push(ImportLoss::RoleName(wanted.name.clone()));
             }
         }
         wanted.description = self.description.clone().unwrap_or(wanted.description);
-        wanted.permissions = match &self.permissions {
-            Some(permissions) => known_permissions(context, permissions, None, outcome)?,
-            None => view.definitions()?.effective(wanted.permissions),
-        };
-        let source = (&self.name, &self.description, self.permissions.as_ref().map(sorted));
-        let differs = before != Some(wanted.digest()?);
-        Ok((
-            Comparison { imported, present: before, source: ShortDigest::of(&source)?, differs },
-            wanted,
-        ))
+        if let Some(permissions) = &self.permissions {
+            wanted.permissions = known_permissions(context, permissions, None, losses)?;
+        }
+        Ok(wanted)
     }
 }
 
-/// The permissions without the order of their list.
-pub(super) fn sorted(permissions: &Permissions) -> BTreeSet<&Permission> {
-    permissions.iter().collect()
-}
-
-/// Prepares the permissions of a role, or of the membership in an organization. The outcome reports unknown ones.
+/// Prepares the permissions of a role, or of the membership in an organization. `losses` receives the unknown ones.
 pub(super) fn known_permissions(
     context: &ApplyContext<'_, '_>,
     permissions: &Permissions,
     organization: Option<&str>,
-    outcome: &mut ImportOutcome,
+    losses: &mut Vec<ImportLoss>,
 ) -> Result<Permissions, ApplyError> {
     if permissions.is_empty() {
         return Ok(Permissions::default());
@@ -257,7 +212,7 @@ pub(super) fn known_permissions(
     let definitions = context.view().definitions()?;
     let (known, unknown): (Vec<_>, Vec<_>) =
         permissions.iter().cloned().partition(|one| definitions.is_known(one));
-    outcome.losses.extend(unknown.first().cloned().map(|first| ImportLoss::Permissions {
+    losses.extend(unknown.first().cloned().map(|first| ImportLoss::Permissions {
         organization: organization.map(str::to_owned),
         first,
         count: unknown.len() as u32,

@@ -1,140 +1,169 @@
-//! Organizations and groups of an imported account.
+//! Import of a user's memberships: in organizations with their roles and permissions, and in groups of the tenant.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::{ImportOutcome, ImportedUser};
+use super::definitions::{known_permissions, role_by_key};
+use super::{FormerOrganizationId, ImportLoss, rejection_of};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::permission::Permissions;
 use crate::frame::view::View;
 use crate::identity::groups::{Group, GroupId, Scope, TenantGroupIds, set_member};
 use crate::identity::organizations::{Member, Organization};
-use crate::identity::roles::{RoleId, SystemRole};
-use crate::identity::users::{Profile, User};
+use crate::identity::roles::{MAX_ADDITIONAL_ROLES, RoleId, RoleKey};
+use crate::identity::users::Profile;
 
-/// The organizations and groups that imports have given to an account.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ImportedMemberships {
-    organizations: BTreeSet<OrganizationId>,
-    groups: BTreeSet<GroupId>,
+/// A membership in another system. An absent value changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedMembership {
+    /// Former id of the organization.
+    pub organization: String,
+    /// The highest system role is the main one, or else the first role.
+    pub roles: Option<Vec<RoleKey>>,
+    pub permissions: Option<Permissions>,
+    pub joined: Option<Timestamp>,
 }
 
-impl ImportedMemberships {
-    /// All memberships that a user has now.
-    pub fn all_of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
-        let groups = BTreeSet::from_iter(TenantGroupIds::read(view, user)?);
-        Ok(Self { organizations: view.organization_ids(user)?, groups })
-    }
-
-    /// Adds the memberships that are new in the source, and ends the imported groups that a complete list lacks.
-    /// Returns true if this is a change.
-    pub fn follow(
-        &mut self,
-        context: &mut ApplyContext<'_, '_>,
-        line: &ImportedUser,
-        user: &User,
-        outcome: &mut ImportOutcome,
-    ) -> Result<bool, ApplyError> {
-        let id = user.profile.id;
-        let before = Self::all_of(&context.view(), id)?;
-        if lists_all_groups(line) {
-            for group in self.groups.intersection(&before.groups) {
-                if !line.groups.contains(group) {
-                    set_member(context, *group, id, false)?;
-                }
-            }
-            self.groups.retain(|group| line.groups.contains(group));
-        }
-        if self
-            .organizations
-            .difference(&before.organizations)
-            .any(|it| line.organizations.contains(it))
-        {
-            outcome.kept.insert("organizationIds".into());
-        }
-        if self.groups.difference(&before.groups).any(|it| line.groups.contains(it)) {
-            outcome.kept.insert("groupIds".into());
-        }
-        let mut organizations = line.organizations.clone();
-        let mut groups = line.groups.clone();
-        organizations.retain(|it| !self.organizations.contains(it));
-        groups.retain(|it| !self.groups.contains(it));
-        add(context, &user.profile, organizations, groups, outcome)?;
-        self.organizations
-            .extend(line.organizations.iter().filter(|it| !outcome.lost_memberships.contains(it)));
-        self.groups.extend(line.groups.iter().filter(|it| !outcome.lost_groups.contains(it)));
-        let differing = differing_groups(&context.view(), user, line)?;
-        outcome.lost_groups.extend(differing.iter().filter(|it| !line.groups.contains(it)));
-        Ok(Self::all_of(&context.view(), id)? != before)
-    }
-}
-
-/// Adds the user to each organization and group. The outcome lists those that reject the user.
-fn add(
+/// Makes the list the user's memberships in all organizations that have a former id.
+pub(super) fn set(
     context: &mut ApplyContext<'_, '_>,
-    profile: &Profile,
-    organizations: Vec<OrganizationId>,
-    groups: Vec<GroupId>,
-    outcome: &mut ImportOutcome,
+    list: &[ImportedMembership],
+    user: &Profile,
+    losses: &mut Vec<ImportLoss>,
 ) -> Result<(), ApplyError> {
-    for organization in organizations {
-        match join(context, organization, profile) {
-            Ok(()) | Err(ApplyError::Rejected(Rejection::MemberAlreadyExists)) => {}
-            Err(ApplyError::Rejected(_)) => outcome.lost_memberships.push(organization),
-            Err(error) => return Err(error),
+    let mut listed = BTreeMap::new();
+    for line in list {
+        match context.view().imported_organization(&line.organization)? {
+            Some(id) => drop(listed.insert(id, line)),
+            None => losses.push(line.loss(Rejection::OrganizationNotFound)),
         }
     }
-    for id in groups {
-        let group = context.get::<Group>((Scope::Tenant, id))?;
-        if group.is_some_and(|group| !group.source.is_managed())
-            && context.view().can_join_group(Scope::Tenant, id, profile.id)?
+    for id in context.view().organization_ids(user.id)? {
+        if !listed.contains_key(&id)
+            && context.contains::<FormerOrganizationId>(id)?
+            && context.contains::<Organization>(id)?
+            && let Some(member) = context.get::<Member>((id, user.id))?
         {
-            set_member(context, id, profile.id, true)?;
+            member.end_regardless(context)?;
+        }
+    }
+    listed.into_iter().try_for_each(|(id, line)| line.set(context, id, user, losses))
+}
+
+/// Does the same, but adds no membership.
+pub(super) fn set_existing(
+    context: &mut ApplyContext<'_, '_>,
+    list: &[ImportedMembership],
+    user: &Profile,
+    losses: &mut Vec<ImportLoss>,
+) -> Result<(), ApplyError> {
+    let present = context.view().organization_ids(user.id)?;
+    let mut existing = Vec::new();
+    for line in list {
+        let id = context.view().imported_organization(&line.organization)?;
+        existing.extend(id.filter(|id| present.contains(id)).map(|_| line.clone()));
+    }
+    set(context, &existing, user, losses)
+}
+
+/// Makes the list the user's groups of the tenant. Those that a directory manages stay as they are.
+pub(super) fn set_groups(
+    context: &mut ApplyContext<'_, '_>,
+    list: &[GroupId],
+    user: UserId,
+    losses: &mut Vec<ImportLoss>,
+) -> Result<(), StorageError> {
+    let is_manual = |context: &ApplyContext<'_, '_>, id| {
+        let group = context.get::<Group>((Scope::Tenant, id));
+        group.map(|group| group.is_some_and(|group| !group.source.is_managed()))
+    };
+    let present = TenantGroupIds::read(&context.view(), user)?;
+    for &id in present.iter().filter(|id| !list.contains(id)) {
+        if is_manual(context, id)? {
+            set_member(context, id, user, false)?;
+        }
+    }
+    for &id in list.iter().filter(|id| !present.contains(id)) {
+        if is_manual(context, id)? && context.view().can_join_group(Scope::Tenant, id, user)? {
+            set_member(context, id, user, true)?;
         } else {
-            outcome.lost_groups.push(id);
+            losses.push(ImportLoss::Group(id));
         }
     }
     Ok(())
 }
 
-/// The groups that only the account or only a complete list has, except those of a directory.
-pub fn differing_groups(
-    view: &View<'_>,
-    user: &User,
-    imported: &ImportedUser,
-) -> Result<Vec<GroupId>, ApplyError> {
-    if !lists_all_groups(imported) {
-        return Ok(Vec::new());
+impl ImportedMembership {
+    fn loss(&self, reason: Rejection) -> ImportLoss {
+        ImportLoss::Membership(self.organization.clone(), reason)
     }
-    let ids = TenantGroupIds::read(view, user.profile.id)?;
-    let mut differing = imported.groups.clone();
-    differing.retain(|id| !ids.contains(id));
-    for id in ids.into_iter().filter(|id| !imported.groups.contains(id)) {
-        if view.get::<Group>((Scope::Tenant, id))?.is_some_and(|it| !it.source.is_managed()) {
-            differing.push(id);
+
+    /// Creates or changes the member.
+    fn set(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        id: OrganizationId,
+        user: &Profile,
+        losses: &mut Vec<ImportLoss>,
+    ) -> Result<(), ApplyError> {
+        let present = context.get::<Member>((id, user.id))?;
+        let mut wanted = present
+            .clone()
+            .unwrap_or_else(|| Member::new(id, user.id, RoleId::VIEWER, context.now));
+        let roles = self.known_roles(&context.view(), id, losses)?;
+        if self.roles.is_some() {
+            let (main, further) = roles.split_first().unwrap_or((&RoleId::VIEWER, &[]));
+            wanted.role = *main;
+            wanted.further_roles = further.into();
         }
+        if let Some(permissions) = &self.permissions {
+            wanted.permissions =
+                known_permissions(context, permissions, Some(&self.organization), losses)?;
+        }
+        wanted.joined = self.joined.unwrap_or(wanted.joined);
+        match present {
+            Some(present) if present == wanted => {}
+            Some(present) if present.require_manual_roles().is_err() => {
+                losses.push(ImportLoss::RolesByGroups(self.organization.clone()));
+            }
+            Some(present) => drop(wanted.replace_by_hand(context, &present)?),
+            None if roles.is_empty() => losses.push(self.loss(Rejection::RoleNotFound)),
+            None => {
+                let rejection = rejection_of(wanted.join(context, user, false))?;
+                losses.extend(rejection.map(|reason| self.loss(reason)));
+            }
+        }
+        Ok(())
     }
-    Ok(differing)
-}
 
-/// True if the `appMetadata` of a line has the list `groups` of the other system.
-fn lists_all_groups(imported: &ImportedUser) -> bool {
-    let metadata = imported.app_metadata.as_deref().unwrap_or_default();
-    serde_json::from_str::<Value>(metadata).is_ok_and(|all| all["groups"].is_array())
-}
-
-/// Adds a member. A rejection changes nothing.
-fn join(
-    context: &mut ApplyContext<'_, '_>,
-    id: OrganizationId,
-    profile: &Profile,
-) -> Result<(), ApplyError> {
-    let organization = context.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?;
-    organization.require_address(profile.email())?;
-    let role = RoleId::System(SystemRole::Member);
-    Member::new(id, profile.id, role, context.now).add(context, profile)
+    /// The roles that the member can have, the main one first. `losses` receives the others.
+    fn known_roles(
+        &self,
+        view: &View<'_>,
+        id: OrganizationId,
+        losses: &mut Vec<ImportLoss>,
+    ) -> Result<Vec<RoleId>, StorageError> {
+        let mut system = None;
+        let mut others = Vec::new();
+        let mut lost = Vec::new();
+        for key in self.roles.iter().flatten() {
+            match role_by_key(view, id, *key)? {
+                Some(RoleId::System(role)) => system = system.max(Some(role)),
+                Some(role) if others.contains(&role) => {}
+                Some(role) if others.len() < MAX_ADDITIONAL_ROLES => others.push(role),
+                _ => lost.push(*key),
+            }
+        }
+        losses.extend(lost.first().map(|&first| ImportLoss::Roles {
+            organization: self.organization.clone(),
+            first,
+            count: lost.len() as u32,
+        }));
+        Ok(system.map(RoleId::System).into_iter().chain(others).collect())
+    }
 }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
 use super::definitions::role_by_key;
-use super::digests::{Comparison, PartDigests, ShortDigest};
-use super::lines::rejection_of;
-use super::{ImportLoss, ImportOutcome};
+use super::{ImportLoss, rejection_of};
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
+use crate::frame::view::View;
 use crate::identity::role_mapping::{RoleMapping, SetRoleMapping};
 use crate::identity::roles::{RoleId, RoleKey};
 
@@ -22,35 +22,33 @@ pub struct ImportedRoleMapping {
 }
 
 impl ImportedRoleMapping {
-    /// Sets the mapping, unless it has changed in Janua. Returns the digests if the line applies.
-    pub(super) fn follow(
+    /// True if the mapping names a custom role, and the organization has never had a mapping.
+    ///
+    /// Such a role needs its organization, so only a second line of the organization can have the mapping.
+    pub(super) fn completes(
+        &self,
+        view: &View<'_>,
+        id: OrganizationId,
+    ) -> Result<bool, StorageError> {
+        for key in self.groups.values().chain([&self.default_role]) {
+            if let Some(RoleId::Custom(_)) = role_by_key(view, id, *key)? {
+                return Ok(!view.contains::<RoleMapping>(id)?);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Replaces the mapping of an organization.
+    pub(super) fn set(
         &self,
         context: &mut ApplyContext<'_, '_>,
         id: OrganizationId,
-        imported: Option<PartDigests>,
-        outcome: &mut ImportOutcome,
-    ) -> Result<Option<PartDigests>, ApplyError> {
-        let wanted = self.with_known_roles(context, id, outcome)?;
-        let after = ShortDigest::of(&wanted)?;
-        let before = ShortDigest::of(&context.view().role_mapping(id)?)?;
-        // Every organization has a mapping, so the first import may replace the initial one.
-        let initial = ShortDigest::of(&RoleMapping::default())?;
-        let part = Comparison {
-            imported: imported.or(Some(PartDigests { stored: initial, source: initial })),
-            present: Some(before),
-            source: ShortDigest::of(self)?,
-            differs: before != after,
-        };
-        if !part.admits("roleMapping", outcome) {
-            return Ok(None);
-        }
-        let RoleMapping { default_role, groups } = wanted;
+        losses: &mut Vec<ImportLoss>,
+    ) -> Result<(), ApplyError> {
+        let RoleMapping { default_role, groups } = self.with_known_roles(context, id, losses)?;
         let set = SetRoleMapping { default_role: Some(default_role), groups: Some(groups) };
-        if let Some(rejection) = rejection_of(context.apply_in(id, set))? {
-            outcome.losses.push(ImportLoss::RoleMapping(rejection));
-            return Ok(None);
-        }
-        Ok(Some(part.applied(after, outcome)))
+        losses.extend(rejection_of(context.apply_in(id, set))?.map(ImportLoss::RoleMapping));
+        Ok(())
     }
 
     /// The mapping without the entries of unknown roles. An unknown default role becomes `viewer`, because `member`
@@ -59,7 +57,7 @@ impl ImportedRoleMapping {
         &self,
         context: &ApplyContext<'_, '_>,
         id: OrganizationId,
-        outcome: &mut ImportOutcome,
+        losses: &mut Vec<ImportLoss>,
     ) -> Result<RoleMapping, ApplyError> {
         let view = context.view();
         let default_role = role_by_key(&view, id, self.default_role)?;
@@ -73,9 +71,7 @@ impl ImportedRoleMapping {
             }
         }
         let count = unknown.len() as u32;
-        outcome
-            .losses
-            .extend(unknown.first().map(|&first| ImportLoss::MappedRoles { first, count }));
+        losses.extend(unknown.first().map(|&first| ImportLoss::MappedRoles { first, count }));
         Ok(RoleMapping { default_role: default_role.unwrap_or(RoleId::VIEWER), groups })
     }
 }
