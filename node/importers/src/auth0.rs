@@ -1,6 +1,6 @@
 //! Auth0: the bulk export of users, and the export of password hashes that its support provides.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::path::Path;
 
 use serde_json::Value;
@@ -27,6 +27,43 @@ pub(crate) const ENTERPRISE_STRATEGIES: [&str; 12] = [
     "samlp",
     "sharepoint",
     "waad",
+];
+
+/// The fields of a user that the import carries, and those that are harmless to lose.
+const KNOWN_FIELDS: [&str; 33] = [
+    "_id",
+    "_ID",
+    "alt_id",
+    "app_metadata",
+    "blocked",
+    "connection",
+    "created_at",
+    "email",
+    "email_verified",
+    "family_name",
+    "given_name",
+    "id",
+    "identifiers",
+    "identities",
+    "last_ip",
+    "last_login",
+    "last_password_reset",
+    "logins_count",
+    "multifactor",
+    "multifactor_last_modified",
+    "name",
+    "password_hash",
+    "password_set_date",
+    "passwordHash",
+    "phone_number",
+    "phone_verified",
+    "picture",
+    "tenant",
+    "updated_at",
+    "user_id",
+    "user_metadata",
+    "username",
+    "version",
 ];
 
 #[derive(Default)]
@@ -73,12 +110,14 @@ impl Auth0 {
             avatar: text(&record["picture"]),
             created_at: text(&record["created_at"]),
             suspended: flag(&record["blocked"]),
-            suspend_for: record.get("multifactor").map(|_| BTreeSet::new()),
+            username: text(&record["username"]),
             metadata: embedded_json(&record["user_metadata"]),
             app_metadata: embedded_json(&record["app_metadata"]),
             external_id: id,
             ..ImportLine::default()
         });
+        user.note_unread(record, &KNOWN_FIELDS);
+        user.shows_identities = record.get("identities").is_some();
         user.set_full_name(text(&record["name"]));
         if has_elements(&embedded_json(&record["multifactor"])) {
             user.lose_factor(
@@ -134,8 +173,9 @@ impl Source for Auth0 {
                 FileError::new("is not an export of Auth0: a user has neither `user_id` nor `Id`")
             })?;
             self.has_users = true;
-            let user = self.user(id, &with_api_names(record));
-            shown.has_multifactor |= user.line.suspend_for.is_some();
+            let record = with_api_names(record);
+            let user = self.user(id, &record);
+            shown.has_multifactor |= record.get("multifactor").is_some();
             shown.has_blocked |= !user.line.suspended.is_null();
             sink(ExportedUser { file, ..user });
             Ok(())
@@ -165,13 +205,9 @@ impl Source for Auth0 {
 
     /// Auth0 omits a requested field for the users who have no value.
     fn complete(&self, user: &mut ExportedUser) {
-        let Some(shown) = self.files.get(user.file) else { return };
-        let line = &mut user.line;
-        if shown.has_multifactor {
-            line.suspend_for.get_or_insert_default();
-        }
-        if shown.has_blocked && line.suspended.is_null() {
-            line.suspended = false.into();
+        let shows_factors = self.files.get(user.file).is_some_and(|it| it.has_multifactor);
+        if shows_factors && !user.has_lost_all_factors() {
+            user.line.has_totp = Some(false);
         }
     }
 }
@@ -227,14 +263,17 @@ fn user_of_hash(id: String, record: &Value) -> ExportedUser {
     };
     let (email, email_verified) = identifier("email", "email");
     let (phone_number, phone_verified) = identifier("phone_number", "phone");
-    ExportedUser::from(ImportLine {
+    let mut user = ExportedUser::from(ImportLine {
         external_id: id,
         email,
+        username: identifier("username", "username").0,
         email_verified,
         phone_number,
         phone_verified,
         password_hash: hash(record),
         suspended: flag(&record["blocked"]),
         ..ImportLine::default()
-    })
+    });
+    user.note_unread(record, &KNOWN_FIELDS);
+    user
 }

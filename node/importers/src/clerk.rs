@@ -9,6 +9,32 @@ use crate::firebase::HashConfig;
 use crate::input::{FileError, Input, read_csv};
 use crate::user::{Code, ExportedUser, ImportLine, flag, text, time};
 
+/// The columns that the import carries, or reports for each user.
+const KNOWN_FIELDS: [&str; 14] = [
+    "banned",
+    "created_at",
+    "first_name",
+    "id",
+    "last_name",
+    "password_digest",
+    "password_hasher",
+    "primary_email_address",
+    "primary_phone_number",
+    "private_metadata",
+    "public_metadata",
+    "totp_secret",
+    "unsafe_metadata",
+    "username",
+];
+
+/// The columns with all email addresses or phone numbers of a user. Only the primary ones move.
+const LISTS: [&str; 4] = [
+    "verified_email_addresses",
+    "unverified_email_addresses",
+    "verified_phone_numbers",
+    "unverified_phone_numbers",
+];
+
 #[derive(Default)]
 pub struct Clerk {
     hides_bans: bool,
@@ -46,6 +72,7 @@ fn user(row: &Value) -> ExportedUser {
         external_id: text(&row["id"]).unwrap_or_default(),
         email,
         email_verified,
+        username: text(&row["username"]),
         first_name: text(&row["first_name"]),
         last_name: text(&row["last_name"]),
         phone_number,
@@ -54,6 +81,13 @@ fn user(row: &Value) -> ExportedUser {
         suspended: flag(&row["banned"]),
         ..ImportLine::default()
     });
+    user.note_unread(row, &KNOWN_FIELDS);
+    let primaries = [text(&row["primary_email_address"]), text(&row["primary_phone_number"])];
+    user.unread
+        .retain(|name| !LISTS.contains(&name.as_str()) || !primaries.contains(&text(&row[name])));
+    for name in user.unread.iter_mut().filter(|name| LISTS.contains(&name.as_str())) {
+        *name += " besides the primary one";
+    }
     if let Some(secret) = text(&row["totp_secret"]) {
         user.add_totp(secret.parse());
     }

@@ -16,6 +16,9 @@ use crate::user::ExportedUser;
 
 const MAX_GROUP_NAME_BYTES: usize = 1024;
 
+/// Maximum number of unread fields that a report names.
+const MAX_UNREAD_FIELDS: usize = 200;
+
 /// Receiver of the users of a file.
 pub type Sink<'a> = dyn FnMut(ExportedUser) + 'a;
 
@@ -52,6 +55,8 @@ pub struct TenantData {
     /// The `privateKey` and the `certificate` that the SAML applications of the source trust.
     pub saml_key: Option<Value>,
     pub organizations: Vec<ExportedOrganization>,
+    /// True if each user has all their groups.
+    pub shows_groups: bool,
     /// The names of the groups, each with those in its `memberOf`.
     pub groups: BTreeMap<String, BTreeSet<String>>,
     /// Lines for `POST /tenant/import`, which precede the users.
@@ -107,26 +112,45 @@ pub struct Export {
     pub tenant: TenantData,
     /// Number of users.
     pub total: u64,
+    /// The fields of users that nothing has read, each with the number of users who have a value.
+    unread: BTreeMap<String, u64>,
     spool: File,
 }
 
 impl Export {
     /// Reads all files.
     pub fn read(mut source: Box<dyn Source>, files: &[PathBuf]) -> Result<Self, Error> {
-        let (spool, total) = spool(|sink| {
+        let mut unread = BTreeMap::new();
+        let (spool, total) = spool(&mut unread, |sink| {
             files.iter().try_for_each(|path| read_file(path, |input| source.read(input, sink)))
         })?;
         let tenant = source.finish().map_err(|problem| Error::Input(problem.into()))?;
-        Ok(Self { source, tenant, total, spool })
+        Ok(Self { source, tenant, total, unread, spool })
     }
 
     /// Replaces the users of the files by those of an API.
     pub(crate) fn replace_users(&mut self, users: Vec<ExportedUser>) -> Result<(), Error> {
-        (self.spool, self.total) = spool(|sink| {
+        (self.spool, self.total) = spool(&mut self.unread, |sink| {
             users.into_iter().for_each(sink);
             Ok(())
         })?;
         Ok(())
+    }
+
+    /// Returns the ids of all users. [`Self::users`] then starts at the first one again.
+    pub fn user_ids(&mut self) -> Result<Vec<String>, Error> {
+        let ids = self.users().map(|user| Ok(user?.line.external_id)).collect();
+        self.spool.rewind().map_err(spool_error)?;
+        ids
+    }
+
+    /// Describes each field of the source's users that has a value, and that the import does not read.
+    pub fn unread_fields(&self) -> Vec<String> {
+        let describe = |(name, count): (&String, &u64)| {
+            let users = if *count == 1 { "user" } else { "users" };
+            format!("{name}: this field has a value for {count} {users}, and is not read")
+        };
+        self.unread.iter().map(describe).collect()
     }
 
     /// Returns the users in the order of the files.
@@ -141,12 +165,20 @@ impl Export {
 }
 
 /// Writes users to a temporary file, and returns it with their number.
-fn spool(read: impl FnOnce(&mut Sink<'_>) -> Result<(), Error>) -> Result<(File, u64), Error> {
+fn spool(
+    unread: &mut BTreeMap<String, u64>,
+    read: impl FnOnce(&mut Sink<'_>) -> Result<(), Error>,
+) -> Result<(File, u64), Error> {
     let mut spool = BufWriter::new(tempfile::tempfile().map_err(spool_error)?);
     let mut total = 0;
     let mut written = Ok(());
     read(&mut |mut user: ExportedUser| {
         user.remove_unusable_values();
+        for name in user.unread.drain(..) {
+            if unread.len() < MAX_UNREAD_FIELDS || unread.contains_key(&name) {
+                *unread.entry(name).or_default() += 1;
+            }
+        }
         total += 1;
         if written.is_ok() {
             written = serde_json::to_writer(&mut spool, &user);

@@ -1,6 +1,5 @@
 //! Firebase: the JSON or CSV file of `firebase auth:export`.
 
-use std::collections::BTreeSet;
 use std::io::Read;
 use std::path::Path;
 
@@ -17,6 +16,29 @@ use crate::user::{
 
 /// The word `REDACTED` in Base64. An export has it if its author may not read hashes.
 const REDACTED: &str = "UkVEQUNURUQ=";
+
+/// The fields of a user that the import carries, and those that are harmless to lose.
+const KNOWN_FIELDS: [&str; 19] = [
+    "createdAt",
+    "customAttributes",
+    "disabled",
+    "displayName",
+    "email",
+    "emailVerified",
+    "lastLoginAt",
+    "lastRefreshAt",
+    "lastSignedInAt",
+    "localId",
+    "mfaInfo",
+    "passwordHash",
+    "passwordUpdatedAt",
+    "phoneNumber",
+    "photoUrl",
+    "providerUserInfo",
+    "salt",
+    "validSince",
+    "version",
+];
 
 /// The parameters of Firebase's variant of scrypt.
 pub struct HashConfig {
@@ -90,10 +112,12 @@ impl Firebase {
             avatar: text(&record["photoUrl"]),
             created_at: time(&record["createdAt"]),
             suspended: flag(&record["disabled"]),
-            suspend_for: Some(BTreeSet::new()),
+            has_totp: (!has_elements(&record["mfaInfo"])).then_some(false),
             app_metadata: embedded_json(&record["customAttributes"]),
             ..ImportLine::default()
         });
+        user.note_unread(record, &KNOWN_FIELDS);
+        user.shows_identities = true;
         user.set_full_name(text(&record["displayName"]));
         match (text(&record["passwordHash"]).as_deref(), &self.config) {
             (None, _) => {}
@@ -126,7 +150,7 @@ impl Firebase {
     fn read_csv(&self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
         firebase_csv::read(input, |record, is_unambiguous| {
             let mut user = self.user(&record)?;
-            user.line.suspend_for = None;
+            user.line.has_totp = None;
             if !is_unambiguous {
                 let message =
                     "The row has a comma, quote or line break that moves its cells; export as JSON";

@@ -10,7 +10,7 @@ use crate::export::{Sink, Source, TenantData};
 use crate::input::{FileError, Input, peek_line, read_csv};
 use crate::pg_dump;
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, text,
+    Code, DELETED, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, text,
 };
 
 const USERS: &str = "auth.users";
@@ -19,6 +19,41 @@ const FACTORS: &str = "auth.mfa_factors";
 
 /// Providers that stand for Supabase's own login methods.
 const OWN_PROVIDERS: [&str; 3] = ["email", "phone", "anonymous"];
+
+/// The fields of a user that the import carries, and those that are harmless to lose.
+const KNOWN_FIELDS: [&str; 31] = [
+    "aud",
+    "banned_until",
+    "confirmation_sent_at",
+    "confirmation_token",
+    "confirmed_at",
+    "created_at",
+    "deleted_at",
+    "email",
+    "email_change_confirm_status",
+    "email_change_sent_at",
+    "email_change_token_current",
+    "email_change_token_new",
+    "email_confirmed_at",
+    "encrypted_password",
+    "id",
+    "instance_id",
+    "invited_at",
+    "is_anonymous",
+    "is_sso_user",
+    "last_sign_in_at",
+    "phone",
+    "phone_change_sent_at",
+    "phone_change_token",
+    "phone_confirmed_at",
+    "raw_app_meta_data",
+    "raw_user_meta_data",
+    "reauthentication_sent_at",
+    "reauthentication_token",
+    "recovery_sent_at",
+    "recovery_token",
+    "updated_at",
+];
 
 pub struct Supabase {
     now: Timestamp,
@@ -72,7 +107,8 @@ impl Source for Supabase {
                 .retain(|known| known.subject.is_some() || known.names != [provider.as_str()]);
             user.identities.push(ExportedIdentity::new(provider, subject.clone()));
         }
-        user.line.suspend_for = self.tables.contains(FACTORS).then(BTreeSet::new);
+        user.shows_identities = self.tables.contains(IDENTITIES);
+        user.line.has_totp = self.tables.contains(FACTORS).then_some(false);
         for secret in self.factors.get(&id).into_iter().flatten() {
             match secret {
                 Some(secret) => user.add_totp(secret.parse()),
@@ -112,6 +148,11 @@ impl Supabase {
                 .map_or(is_set("banned_until").into(), |end| self.is_banned(end)),
             ..ImportLine::default()
         });
+        user.note_unread(row, &KNOWN_FIELDS);
+        // Every user has this role, unless the application has given them another.
+        user.unread.retain(|name| name != "role" || row[name] != "authenticated");
+        user.has_only_enterprise_identities =
+            matches!(row["is_sso_user"].as_str(), Some("t" | "true"));
         user.set_full_name(first(&["full_name", "name"]));
         // `complete` adds the subjects. Without them, these identities are reported as lost.
         let providers = elements(&app_metadata["providers"]).iter().filter_map(Value::as_str);
@@ -119,6 +160,7 @@ impl Supabase {
         user.identities = providers.map(|name| ExportedIdentity::new(name, None)).collect();
         (user.line.metadata, user.line.app_metadata) = (metadata, app_metadata);
         if text(&row["deleted_at"]).is_some() {
+            user.line.add_cause(DELETED);
             user.add_problem(Code::Deleted, "The user is deleted");
         }
         user

@@ -18,6 +18,7 @@ const MAX_ACTION_BYTES: usize = 200;
 
 /// Names in `suspendFor`.
 const SECOND_FACTOR: &str = "second_factor";
+pub const DELETED: &str = "deleted";
 pub(crate) const REVIEW: &str = "review";
 pub(crate) const VERIFY_EMAIL: &str = "VERIFY_EMAIL";
 
@@ -29,10 +30,10 @@ pub struct ExportedUser {
     pub line: ImportLine,
     /// Accounts at providers, with the names that the source has for them.
     pub identities: Vec<ExportedIdentity>,
+    /// True if the export would show each account at a provider.
+    pub shows_identities: bool,
     /// Name by which other parts of the export refer to the user, besides the id.
     pub username: Option<String>,
-    /// Ids of the user's organizations in the source.
-    pub organizations: Vec<String>,
     /// Names of the user's groups.
     pub groups: Vec<String>,
     /// Values of the source that only other parts of the export explain, such as roles.
@@ -42,9 +43,15 @@ pub struct ExportedUser {
     /// True if the user has identities of enterprise connections, and no other login method.
     pub has_only_enterprise_identities: bool,
     pub problems: Vec<Problem>,
+    /// The fields of the source that have a value, and that nothing reads. The export counts them.
+    #[serde(skip)]
+    pub unread: Vec<String>,
 }
 
 /// A line of `POST /users/import`. The node validates its values.
+///
+/// Invariant: a list is present only if the export shows all of it, or for the entries of a new account. With
+/// `--overwrite`, the node ends whatever a list lacks.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ImportLine {
@@ -64,29 +71,25 @@ pub struct ImportLine {
     pub totp_secret: Option<String>,
     pub passkeys: Option<Vec<Value>>,
     pub suspended: Value,
-    /// The causes of a suspension, except a ban. Absent if the export does not show them.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub suspend_for: Option<BTreeSet<String>>,
-    /// True if `suspended: false` ends only a ban.
-    pub suspend_once: bool,
+    /// The causes of a suspension, except a ban.
+    pub suspend_for: BTreeSet<String>,
     /// Absent if the export does not show them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub required_actions: Option<BTreeSet<String>>,
     pub metadata: Value,
     pub app_metadata: Value,
-    pub identities: Vec<Identity>,
-    pub organization_ids: Vec<String>,
-    pub group_ids: Vec<String>,
+    pub identities: Option<Vec<Identity>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group_ids: Option<Vec<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub locale: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password_migration: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_password: Option<bool>,
+    /// False if the user has no authenticator app, unless the line has its secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_totp: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub has_all_identities: Option<bool>,
     /// Absent if the export does not show it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sso_only: Option<bool>,
@@ -106,7 +109,7 @@ pub struct Membership {
 
 impl ImportLine {
     pub(crate) fn add_cause(&mut self, name: &str) {
-        self.suspend_for.get_or_insert_default().insert(name.into());
+        self.suspend_for.insert(name.into());
     }
 
     pub(crate) fn add_action(&mut self, name: &str) {
@@ -118,15 +121,14 @@ impl ImportLine {
         self.suspended == true
             || self.totp_secret.is_some()
             || self.sso_only == Some(true)
-            || self.suspend_for.as_ref().is_some_and(|causes| !causes.is_empty())
+            || !self.suspend_for.is_empty()
     }
 
-    /// The line for a rejected user. It fails, but suspends the account of an earlier import, and ends its memberships.
+    /// The line for a rejected user. It fails, but `--overwrite` still suspends the account, and ends its memberships.
     pub fn restrictions(&self) -> Option<Value> {
         let mut line = serde_json::json!({
             "externalId": self.external_id,
             "suspended": self.suspended,
-            "suspendOnce": self.suspend_once,
             "suspendFor": self.suspend_for,
             "totpSecret": self.totp_secret,
             "ssoOnly": self.sso_only,
@@ -134,13 +136,6 @@ impl ImportLine {
         });
         line.as_object_mut()?.retain(|_, value| !value.is_null());
         (self.may_suspend() || self.memberships.is_some()).then_some(line)
-    }
-
-    /// Keeps `suspended: false` from ending causes that the export does not show.
-    pub fn keep_unknown_causes(&mut self) {
-        if self.suspend_for.is_none() && self.suspended == false {
-            self.suspend_once = true;
-        }
     }
 }
 
@@ -199,7 +194,8 @@ pub enum Code {
     RightsGained,
     Renamed,
     NoOwner,
-    Kept,
+    StillSuspended,
+    Differs,
 }
 
 impl Code {
@@ -229,6 +225,19 @@ impl ExportedUser {
     /// removes the password of an earlier import.
     pub fn set_password(&mut self, hash: Option<String>) {
         self.line.password_hash = Some(hash.unwrap_or_else(|| "unsupported".into()));
+    }
+
+    /// Notes each field of a record that has a value, and that the importer neither carries nor knows to be harmless.
+    pub(crate) fn note_unread(&mut self, record: &Value, known: &[&str]) {
+        let is_empty = |value: &Value| match embedded_json(value) {
+            Value::Array(list) => list.is_empty(),
+            Value::Object(fields) => fields.is_empty(),
+            other => other.is_null(),
+        };
+        let fields = record.as_object().into_iter().flatten();
+        let unread =
+            fields.filter(|(name, value)| !known.contains(&name.as_str()) && !is_empty(value));
+        self.unread.extend(unread.map(|(name, _)| name.clone()));
     }
 
     /// True if the user is skipped or has failed.
@@ -304,6 +313,9 @@ impl ExportedUser {
 
     /// Completes the causes of a suspension, for a tenant with this value of `requireVerifiedEmail`.
     pub fn complete_causes(&mut self, requires_verified_email: bool) {
+        if self.line.totp_secret.is_some() {
+            self.line.has_totp = None;
+        }
         if self.has_lost_all_factors() {
             self.line.add_cause(SECOND_FACTOR);
         }

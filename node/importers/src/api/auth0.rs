@@ -138,6 +138,7 @@ fn read_organization(api: &dyn Api, organization: Organization) -> Result<Produc
         by_checkpoint(api, &format!("{path}/discovery-domains?"), "domains")?
     {
         part.domains.push(product::Domain {
+            has_failed: false,
             organization: id.clone(),
             name: domain,
             is_verified: status == "verified",

@@ -1,6 +1,6 @@
 //! Clerk's Backend API. The CSV file of the dashboard adds password hashes and authenticator secrets.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -17,6 +17,31 @@ pub const VERSION_HEADER: (&str, &str) = ("Clerk-API-Version", "2026-05-12");
 
 const PAGE_SIZE: usize = 500;
 
+/// The further fields of a user that the import carries, and those that are harmless to lose.
+const KNOWN_FIELDS: [&str; 21] = [
+    "backup_code_enabled",
+    "created_at",
+    "first_name",
+    "has_image",
+    "image_url",
+    "last_active_at",
+    "last_name",
+    "last_sign_in_at",
+    "locale",
+    "mfa_disabled_at",
+    "mfa_enabled_at",
+    "object",
+    "password_last_updated_at",
+    "private_metadata",
+    "profile_image_url",
+    "public_metadata",
+    "saml_accounts",
+    "unsafe_metadata",
+    "updated_at",
+    "username",
+    "verification_attempts_remaining",
+];
+
 #[derive(Default, Deserialize)]
 struct Verification {
     status: Option<String>,
@@ -31,6 +56,8 @@ struct User {
     id: String,
     banned: Option<bool>,
     deprovisioned: Option<bool>,
+    locked: Option<bool>,
+    lockout_expires_in_seconds: Option<f64>,
     password_enabled: Option<bool>,
     two_factor_enabled: Option<bool>,
     totp_enabled: Option<bool>,
@@ -181,7 +208,12 @@ pub fn read(api: &dyn Api, export: &mut Export) -> Result<Product, Error> {
         list(api, "organization_domains")?
     {
         let is_verified = is_verified(ownership_verification.as_ref());
-        product.domains.push(product::Domain { organization: organization_id, name, is_verified });
+        product.domains.push(product::Domain {
+            organization: organization_id,
+            name,
+            is_verified,
+            has_failed: false,
+        });
     }
     let connections = list::<Connection>(api, "enterprise_connections")?.into_iter();
     product.connections.extend(connections.filter(|it| it.active).map(|it| product::Connection {
@@ -244,6 +276,8 @@ fn convert(row: ExportedUser, record: User) -> ExportedUser {
     let profile = record.profile;
     // A secret that the file has, but that Janua cannot use, has replaced the one of an earlier import.
     let has_totp = record.totp_enabled != Some(false) && !row.has_lost_all_factors();
+    // A lock after wrong passwords ends by itself. One without a remaining time lasts until an administrator lifts it.
+    let is_locked = record.locked == Some(true) && record.lockout_expires_in_seconds.is_none();
     let mut user = ExportedUser::from(ImportLine {
         external_id: record.id,
         email,
@@ -258,15 +292,16 @@ fn convert(row: ExportedUser, record: User) -> ExportedUser {
         created_at: time(&profile["created_at"]),
         password_hash: row.line.password_hash.filter(|_| record.password_enabled != Some(false)),
         totp_secret: row.line.totp_secret.filter(|_| record.totp_enabled != Some(false)),
-        suspended: [record.banned, record.deprovisioned].contains(&Some(true)).into(),
+        suspended: (is_locked || [record.banned, record.deprovisioned].contains(&Some(true)))
+            .into(),
         has_password: record.password_enabled,
         has_totp: (!has_totp).then_some(false),
-        has_all_identities: Some(record.external_accounts.is_some()),
-        suspend_for: Some(BTreeSet::new()),
         metadata: profile["unsafe_metadata"].clone(),
         app_metadata: profile["public_metadata"].clone(),
         ..ImportLine::default()
     });
+    user.note_unread(&profile, &KNOWN_FIELDS);
+    user.shows_identities = record.external_accounts.is_some();
     let has_password = record.password_enabled == Some(true);
     if has_password && user.line.password_hash.is_none() {
         user.add_problem(Code::PasswordLost, "The CSV file has no usable hash for this user");

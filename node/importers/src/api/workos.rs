@@ -1,7 +1,5 @@
 //! The API of WorkOS. It has no password hashes, and no secrets of authenticator apps.
 
-use std::collections::BTreeSet;
-
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
@@ -14,6 +12,21 @@ use crate::user::{ExportedIdentity, ExportedUser, ImportLine, text};
 
 /// States of a connection that admits users. One that is `validating` waits for its first login.
 const ACTIVE_STATES: [&str; 2] = ["active", "validating"];
+
+/// The fields of a user that the import carries, and those that are harmless to lose.
+const KNOWN_FIELDS: [&str; 11] = [
+    "created_at",
+    "email",
+    "email_verified",
+    "first_name",
+    "last_name",
+    "last_sign_in_at",
+    "locale",
+    "metadata",
+    "object",
+    "profile_picture_url",
+    "updated_at",
+];
 
 const CURSOR: CursorNames = CursorNames {
     entries: "data",
@@ -56,6 +69,7 @@ struct Membership {
     status: String,
     role: Option<Definition>,
     roles: Option<Vec<Definition>>,
+    directory_managed: Option<bool>,
     created_at: Option<String>,
 }
 
@@ -137,11 +151,13 @@ fn read_user(
         created_at: text(&profile["created_at"]),
         app_metadata: profile["metadata"].clone(),
         password_migration: has_password_hook.then_some(true),
-        has_all_identities: Some(true),
-        suspend_for: Some(BTreeSet::new()),
         ..ImportLine::default()
     });
-    if !list::<IgnoredAny>(api, &format!("{path}/auth_factors"))?.is_empty() {
+    user.note_unread(&profile, &KNOWN_FIELDS);
+    user.shows_identities = true;
+    if list::<IgnoredAny>(api, &format!("{path}/auth_factors"))?.is_empty() {
+        user.line.has_totp = Some(false);
+    } else {
         user.lose_factor("The API of WorkOS has no secrets of authenticator apps");
     }
     let path = format!("{path}/identities");
@@ -162,7 +178,9 @@ fn read_organization(api: &dyn Api, organization: Organization) -> Result<Produc
     let query =
         format!("organization_id={}&statuses=active,inactive,pending&limit=100", encode(&id));
     let path = format!("/user_management/organization_memberships?{query}");
-    for Membership { user_id, status, role, roles, created_at } in api.by_cursor(&path, &CURSOR)? {
+    let memberships: Vec<Membership> = api.by_cursor(&path, &CURSOR)?;
+    let has_directory_roles = memberships.iter().any(|it| it.directory_managed == Some(true));
+    for Membership { user_id, status, role, roles, created_at, .. } in memberships {
         part.memberships.push(product::Membership {
             organization: id.clone(),
             user: user_id,
@@ -180,8 +198,15 @@ fn read_organization(api: &dyn Api, organization: Organization) -> Result<Produc
         read_roles(api, &format!("/authorization/organizations/{}/roles", encode(&id)), Some(&id))?;
     for Domain { domain, state } in domains {
         let is_verified = state.as_deref() == Some("verified");
-        part.domains.push(product::Domain { organization: id.clone(), name: domain, is_verified });
+        let has_failed = state.as_deref() == Some("failed");
+        part.domains.push(product::Domain {
+            organization: id.clone(),
+            name: domain,
+            is_verified,
+            has_failed,
+        });
     }
+    part.with_directory_roles.extend(has_directory_roles.then(|| id.clone()));
     part.organizations.push(product::Organization {
         id,
         name,

@@ -28,12 +28,39 @@ use self::realm::{Realm, is_role_group, is_true, omissions, texts};
 use crate::export::{Configuration, ExportedOrganization, Notes, Sink, Source, TenantData};
 use crate::input::{FileError, Input, Item, read_json};
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, REVIEW, VERIFY_EMAIL, elements,
+    Code, ExportedIdentity, ExportedUser, ImportLine, Membership, REVIEW, VERIFY_EMAIL, elements,
     embedded_json, flag, metadata_violation, text, time,
 };
 
 /// The fields of a user that become `appMetadata`. Those that the user has written come last, and displace no others.
 const APP_METADATA: [&str; 5] = ["groups", "realmRoles", "clientRoles", "username", "attributes"];
+
+/// The fields of a user that the import carries, and those that are harmless to lose.
+const KNOWN_FIELDS: [&str; 23] = [
+    "access",
+    "attributes",
+    "clientRoles",
+    "createdTimestamp",
+    "credentials",
+    "disableableCredentialTypes",
+    "email",
+    "emailVerified",
+    "enabled",
+    "federatedIdentities",
+    "federationLink",
+    "firstName",
+    "groups",
+    "id",
+    "lastName",
+    "notBefore",
+    "origin",
+    "realmRoles",
+    "requiredActions",
+    "self",
+    "serviceAccountClientId",
+    "totp",
+    "username",
+];
 
 /// The required actions that set up a second factor.
 const FACTOR_ACTIONS: [&str; 3] =
@@ -113,6 +140,7 @@ impl Source for Keycloak {
             users.has_invalid_email || (users.has_missing_email && !self.realm.options.needs_users);
         tenant.relying_party = text(&fields["webAuthnPolicyPasswordlessRpId"]);
         let given = |name: &str| nesting.member_of.get(name).cloned().unwrap_or_default();
+        tenant.shows_groups = true;
         tenant.groups = groups.union(invalid_groups).map(|it| (it.clone(), given(it))).collect();
         if users.has_records || !self.realm.options.needs_users {
             Ok(tenant)
@@ -131,8 +159,14 @@ impl Source for Keycloak {
             .map(Member::Username)
             .into_iter()
             .chain([Member::Id(user.line.external_id.clone())]);
-        user.organizations =
-            keys.filter_map(|key| self.memberships.get(&key)).next().cloned().unwrap_or_default();
+        let organizations = keys.filter_map(|key| self.memberships.get(&key)).next();
+        let membership = |id: &String| Membership {
+            organization: id.clone(),
+            roles: vec!["member".into()],
+            joined_at: None,
+        };
+        user.line.memberships = (!elements(&self.realm.fields["organizations"]).is_empty())
+            .then(|| organizations.into_iter().flatten().map(membership).collect());
         self.assign_username(user);
         // Tokens prefer this copy, so it would outlast a rename.
         if user.line.username == user.username
@@ -290,7 +324,7 @@ fn federation_of(record: &Value) -> Option<&str> {
 fn is_protected(user: &ExportedUser, record: &Value) -> bool {
     let line = &user.line;
     line.suspended == true
-        || line.suspend_for.iter().flatten().any(|cause| cause != REVIEW || user.username.is_some())
+        || line.suspend_for.iter().any(|cause| cause != REVIEW || user.username.is_some())
         || flag(&record["attributes"]["ENABLED"][0]) == false
         || line.totp_secret.is_some()
         || line.required_actions.as_ref().is_some_and(|actions| actions.contains("enroll_mfa"))
@@ -343,12 +377,14 @@ fn user(record: &Value, moves_passkeys: bool, passkey_ids: &mut HashSet<Vec<u8>>
             Value::Bool(is_enabled) => Value::Bool(!is_enabled),
             other => other,
         },
-        suspend_for: Some(BTreeSet::new()),
+        has_totp: Some(false),
         required_actions: record["requiredActions"].is_array().then(BTreeSet::new),
         app_metadata: json!({}),
         passkeys: moves_passkeys.then(Vec::new),
         ..ImportLine::default()
     });
+    user.note_unread(record, &KNOWN_FIELDS);
+    user.shows_identities = true;
     user.username = exact_username(record);
     user.groups = groups_of(record).map(String::from).collect();
     for field in ["realmRoles", "clientRoles", "federationLink"] {

@@ -34,12 +34,16 @@ impl Domains {
         for domain in &product.domains {
             all.add(&domain.organization, &domain.name, domain.is_verified);
         }
+        let failed = product.domains.iter().filter(|domain| domain.has_failed);
+        let failed: HashSet<_> = failed.map(|it| (&it.organization, normalize(&it.name))).collect();
         for connection in &product.connections {
             all.connected.extend(connection.organization.clone());
             for name in &connection.domains {
                 *all.of_connections.entry(normalize(name)).or_default() |=
                     connection.has_subdomains;
-                connection.organization.iter().for_each(|id| all.add(id, name, true));
+                if let Some(id) = &connection.organization {
+                    all.add(id, name, !failed.contains(&(id, normalize(name))));
+                }
             }
         }
         all

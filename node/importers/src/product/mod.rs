@@ -52,6 +52,8 @@ pub struct Product {
     pub(crate) domains: Vec<Domain>,
     /// The active enterprise connections.
     pub(crate) connections: Vec<Connection>,
+    /// The organizations in which a directory decides the roles of members.
+    pub(crate) with_directory_roles: Vec<String>,
 }
 
 pub(crate) struct Permission {
@@ -91,6 +93,8 @@ pub(crate) struct Domain {
     pub organization: String,
     pub name: String,
     pub is_verified: bool,
+    /// True if its verification has failed. A connection that lists it then proves nothing.
+    pub has_failed: bool,
 }
 
 pub(crate) struct Connection {
@@ -154,6 +158,11 @@ impl Members {
         user.problems.extend(problems);
     }
 
+    /// True if the source has a membership of this user.
+    pub fn has_member(&self, id: &str) -> bool {
+        self.by_user.contains_key(id)
+    }
+
     /// The ids of the members for whom [`Self::complete`] was not called.
     pub fn remaining(&self) -> impl Iterator<Item = &String> {
         self.by_user.keys()
@@ -168,6 +177,7 @@ impl Product {
         self.memberships.extend(part.memberships);
         self.domains.extend(part.domains);
         self.connections.extend(part.connections);
+        self.with_directory_roles.extend(part.with_directory_roles);
     }
 
     /// Adds the lines of all permissions, organizations and roles to an export, and returns the rest.
@@ -210,6 +220,12 @@ impl Product {
         }
         tenant.lines.extend(rights.roles);
         tenant.notes.extend(NOT_IMPORTED.map(String::from));
+        for id in &self.with_directory_roles {
+            tenant.notes.decide(format!(
+                "roles in {id}: its directory has decided them (directory_managed), and in Janua they are permanent. \
+                 Map its groups to roles in the organization's role mapping; the groups then replace the imported roles"
+            ));
+        }
         let organizations = self.organizations.iter().map(|one| one.id.clone()).collect();
         Ok(Members {
             has_all_users: self.has_all_users,

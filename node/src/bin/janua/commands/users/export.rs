@@ -20,7 +20,7 @@ pub struct Export {
     /// Also print permissions, roles, organizations and memberships
     #[arg(long)]
     organizations: bool,
-    /// Do not mark users as suspended who lose a required passkey; their password alone then sets up a new factor
+    /// Do not mark users for suspension whose passkeys stay behind after a reset; their password alone then signs in
     #[arg(long)]
     allow_lost_factors: bool,
 }
@@ -49,7 +49,7 @@ pub struct Page {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct UserLine {
-    suspend_once: Option<bool>,
+    suspend_for: Option<Vec<String>>,
 }
 
 /// The numbers that an export reports at its end.
@@ -66,8 +66,8 @@ pub fn run(command: &Export, target: &Target) -> Result<(), Failure> {
     let Counts { users, suspended, resources, omitted } = block_on(print_lines(command, target))?;
     if suspended > 0 {
         print_error(&format!(
-            "Users who lose a required passkey, and arrive suspended: {suspended}. \
-             Release each with `janua users reactivate USER`."
+            "Users whose passkeys stay behind, because they have not signed in since a reset: {suspended}. \
+             Without an authenticator app, they arrive suspended. Release each with `janua users reactivate USER`."
         ));
     }
     if command.organizations {
@@ -94,7 +94,7 @@ async fn print_lines(command: &Export, target: &Target) -> Result<Counts, Failur
         let lines = resources.iter().chain(users.iter().map(|user| &user.json));
         print(&String::from_iter(lines.map(|line| format!("{line}\n"))))?;
         counts.users += users.len();
-        counts.suspended += users.iter().filter(|user| user.suspend_once == Some(true)).count();
+        counts.suspended += users.iter().filter(|user| user.suspend_for.is_some()).count();
         counts.resources += resources.len();
         for (name, count) in omitted {
             *counts.omitted.entry(name).or_default() += count;

@@ -17,7 +17,7 @@ pub const USER_IMPORT: &str = "/users/import";
 pub const TENANT_IMPORT: &str = "/tenant/import";
 
 /// Limits of one request. A user counts once for each membership.
-pub const BATCH_LINES: usize = 2000;
+const BATCH_LINES: usize = 2000;
 const BATCH_BYTES: usize = 4 * 1024 * 1024;
 
 /// Maximum number of users that are sorted together. It limits the memory of the command.
@@ -189,6 +189,10 @@ impl<'a> Batches<'a> {
         for error in &result.errors {
             add_error(&mut user, outcome, error);
         }
+        let differs = user.problems.iter().any(|problem| problem.code == Code::Differs);
+        if result.signed_in == Some(true) && (differs || outcome == Outcome::Updated) {
+            self.summary.signed_in += 1;
+        }
         if !user.is_rejected() {
             user.line.suspended = result.suspended.into();
         }
@@ -202,7 +206,7 @@ impl<'a> Batches<'a> {
         id: Option<String>,
         outcome: Outcome,
     ) -> Result<(), Failure> {
-        if user.is_rejected() && user.line.may_suspend() {
+        if self.upload.overwrites && user.is_rejected() && user.line.may_suspend() {
             for problem in &mut user.problems {
                 problem.message += "; an account from an earlier import may be suspended now";
             }
@@ -222,8 +226,11 @@ impl<'a> Batches<'a> {
 }
 
 /// Sends lines to an endpoint, and returns their results.
-pub async fn send(upload: &Upload, path: &str, body: Vec<u8>) -> Result<Vec<LineResult>, Failure> {
+async fn send(upload: &Upload, path: &str, body: Vec<u8>) -> Result<Vec<LineResult>, Failure> {
     let mut path = format!("{path}?report=true&dryRun={}", upload.is_dry_run);
+    if upload.overwrites {
+        path += "&overwrite=true";
+    }
     if upload.allows_lost_factors {
         path += "&allowLostFactors=true";
     }
@@ -247,11 +254,6 @@ fn add_error(user: &mut ExportedUser, outcome: Outcome, error: &LineError) {
         Code::Deleted
     } else if outcome == Outcome::Failed {
         error.problem_code(outcome)
-    } else if error.code == "kept" {
-        user.line.password_hash.take_if(|_| message.contains("passwordHash"));
-        user.line.totp_secret.take_if(|_| message.contains("totpSecret"));
-        user.line.identities.retain(|_| !message.contains("identities"));
-        Code::Kept
     } else if message.starts_with("passwordHash") {
         user.line.password_hash = None;
         Code::PasswordLost
@@ -261,7 +263,9 @@ fn add_error(user: &mut ExportedUser, outcome: Outcome, error: &LineError) {
     } else if let Some(reason) = message.strip_prefix("identities") {
         // The reason names one provider, or the position of a value that has invalidated the list.
         let provider = reason.strip_prefix(": ").and_then(|reason| reason.split(' ').next());
-        user.line.identities.retain(|one| provider.is_some_and(|lost| lost != one.provider));
+        if let Some(identities) = &mut user.line.identities {
+            identities.retain(|one| provider.is_some_and(|lost| lost != one.provider));
+        }
         Code::IdentityLost
     } else {
         error.problem_code(outcome)

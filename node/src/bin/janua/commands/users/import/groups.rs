@@ -1,13 +1,15 @@
 //! Groups of an export. They become groups of the tenant, which their names identify in a later import.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use janua::document::PATH;
 use janua_importers::export::is_valid_group_name;
+use janua_importers::user::{Code, Problem};
 use janua_state::identity::groups::ROLE_PREFIX;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::summary::Summary;
 use super::upload::{Target, Upload};
 use crate::commands::apply::group_names;
 use crate::commands::group::Group;
@@ -15,10 +17,11 @@ use crate::failure::Failure;
 use crate::output::print_error;
 use crate::reply::Resource;
 
-/// Finds or creates each group in the tenant, and sets its `memberOf`.
+/// Finds or creates each group in the tenant. Only `--overwrite` changes the `memberOf` of one that exists.
 pub async fn import<'a>(
     groups: &'a BTreeMap<String, BTreeSet<String>>,
     upload: &Upload,
+    summary: &mut Summary,
 ) -> Result<HashMap<&'a str, Target>, Failure> {
     let mut targets = HashMap::new();
     if groups.is_empty() {
@@ -30,7 +33,8 @@ pub async fn import<'a>(
     if present.values().any(|group| group.managed_by.is_some()) {
         add_renamed(&mut present, upload).await?;
     }
-    for name in groups.keys().map(String::as_str) {
+    let existing = HashSet::<_>::from_iter(present.keys().cloned());
+    for name in roles_first(groups) {
         let impossible = |reason| Target::Impossible(format!("The group {name} {reason}"));
         let target = match present.get(&name.to_lowercase()) {
             Some(group) if group.name != name => {
@@ -43,7 +47,9 @@ pub async fn import<'a>(
             }
             None if upload.is_dry_run => Target::Planned,
             None => {
-                let body = json!({ "name": name });
+                let member_of =
+                    Vec::from_iter(groups[name].iter().filter_map(|it| id_of(&targets, it)));
+                let body = json!({ "name": name, "memberOf": member_of });
                 let Resource { id } =
                     upload.send(Method::POST, "/groups", |request| request.json(&body)).await?;
                 Target::Existing(id)
@@ -54,10 +60,36 @@ pub async fn import<'a>(
             .or_insert_with(|| Group { name: name.into(), ..Group::default() });
         targets.insert(name, target);
     }
-    if !upload.is_dry_run {
-        nest(groups, &targets, &present, upload).await?;
-    }
+    present.retain(|name, _| existing.contains(name));
+    nest(groups, &targets, &present, upload, summary).await?;
     Ok(targets)
+}
+
+/// Orders the groups so that each follows those in its `memberOf`.
+///
+/// A group is then complete when it is created, so an interrupted import leaves none that would need `--overwrite`.
+fn roles_first(groups: &BTreeMap<String, BTreeSet<String>>) -> Vec<&str> {
+    let mut waiting = BTreeSet::from_iter(groups.keys().map(String::as_str));
+    let mut ordered = Vec::new();
+    loop {
+        let is_ready = |name: &&str| groups[*name].iter().all(|it| !waiting.contains(it.as_str()));
+        let ready = Vec::from_iter(waiting.iter().copied().filter(is_ready));
+        if ready.is_empty() {
+            ordered.extend(waiting);
+            return ordered;
+        }
+        for name in &ready {
+            waiting.remove(name);
+        }
+        ordered.extend(ready);
+    }
+}
+
+fn id_of(targets: &HashMap<&str, Target>, name: &str) -> Option<String> {
+    match targets.get(name) {
+        Some(Target::Existing(id)) => Some(id.clone()),
+        _ => None,
+    }
 }
 
 /// Lets each group that a document has renamed stand for its key there, which is its name in the export.
@@ -78,11 +110,9 @@ async fn nest(
     targets: &HashMap<&str, Target>,
     present: &HashMap<String, Group>,
     upload: &Upload,
+    summary: &mut Summary,
 ) -> Result<(), Failure> {
-    let id_of = |name: &str| match targets.get(name) {
-        Some(Target::Existing(id)) => Some(id.clone()),
-        _ => None,
-    };
+    let id_of = |name: &str| id_of(targets, name);
     let roles = present.iter().filter(|(name, _)| name.starts_with(ROLE_PREFIX));
     let mut replaced = BTreeSet::from_iter(roles.map(|(_, group)| group.id.clone()));
     replaced.extend(groups.keys().filter_map(|name| id_of(name)));
@@ -95,13 +125,21 @@ async fn nest(
         let before = BTreeSet::from_iter(group.member_of.iter().cloned());
         let mut after = &before - &replaced;
         after.extend(given.iter().filter_map(|name| id_of(name)));
-        if group.managed_by.is_none() {
-            removals.extend((!before.is_subset(&after)).then(|| (id.clone(), &before & &after)));
-            additions.extend((!after.is_subset(&before)).then_some((id, after)));
-        } else if before != after {
+        let gains_planned =
+            given.iter().any(|it| matches!(targets.get(it.as_str()), Some(Target::Planned)));
+        if before == after && !gains_planned {
+            continue;
+        }
+        if group.managed_by.is_some() {
             print_error(&format!(
                 "The roles of {name} change only with `janua apply`, because a document manages it."
             ));
+        } else if !upload.overwrites {
+            let message = "The group has other roles in Janua, and only --overwrite changes them";
+            summary.add_problems(name, None, vec![Problem::new(Code::Differs, message)]);
+        } else if !upload.is_dry_run {
+            removals.extend((!before.is_subset(&after)).then(|| (id.clone(), &before & &after)));
+            additions.extend((!after.is_subset(&before)).then_some((id, after)));
         }
     }
     // In this order, an entry that has changed its direction forms no cycle.

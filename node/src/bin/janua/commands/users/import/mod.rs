@@ -36,8 +36,10 @@ const WITHOUT_API: &str = "organizations, roles and required single sign-on: the
 
 /// `janua users import`
 #[derive(Debug, Args)]
-#[command(after_help = "Exit codes: 0 no line failed, 1 a line or the node failed, \
-    2 invalid command line or file, or a failure of the source; nothing was written.")]
+#[command(
+    after_help = "Exit codes: 0 no line failed, 1 a line or the node failed, or a line needs --overwrite, \
+    2 invalid command line or file, or a failure of the source; nothing was written."
+)]
 pub struct Import {
     /// The server that the users come from
     #[arg(long, value_name = "SOURCE")]
@@ -78,6 +80,9 @@ pub struct Import {
     /// Do not suspend users who lose all second factors, and accept files that show none; the password alone then signs in
     #[arg(long)]
     allow_lost_factors: bool,
+    /// Let the source win over users, organizations and roles that exist. This undoes changes made in Janua, so use it only until the switch
+    #[arg(long)]
+    overwrite: bool,
     /// Print the result that the import would have, and change nothing in the tenant
     #[arg(long)]
     dry_run: bool,
@@ -117,11 +122,13 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
         export.tenant.notes.differences.push(note.into());
     }
     let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
+    summary.counts_only_users = command.from == SourceName::Keycloak;
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());
     block_on(async {
         let upload = Upload {
             node,
             is_dry_run: command.dry_run,
+            overwrites: command.overwrite,
             allows_lost_factors: command.allow_lost_factors,
             providers,
         };

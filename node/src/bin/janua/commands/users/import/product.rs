@@ -2,32 +2,28 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use janua_base::ids::OrganizationId;
 use janua_importers::api::{auth0, clerk, workos};
 use janua_importers::export::Export;
 use janua_importers::lines::ExportedLine;
 use janua_importers::product::{Destination, Members, PresentOrganizations};
-use janua_importers::user::{Code, ExportedUser, ImportLine, Problem};
-use reqwest::Method;
+use janua_importers::user::{Code, DELETED, ExportedUser, ImportLine, Problem};
 use serde_json::json;
 
 use super::batches::Batches;
 use super::replies::{CurrentTenant, ImportedUser};
 use super::source_api::SourceApi;
 use super::upload::Upload;
-use super::{Import, SourceName};
+use super::{Import, SourceName, organizations};
 use crate::commands::hook::Hook;
-use crate::commands::users::export::Page;
 use crate::failure::Failure;
 
-const DELETED: &str = "The source no longer has this user. The import ends the imported memberships, and suspends the account unless you have released it";
-const DELETED_OUTSIDE: &str = "The source does not have this user. The import leaves the account as it is, because it is in none of the source's organizations. Unless an earlier import has suspended it, it can still sign in";
+const DELETED_AT_SOURCE: &str = "The source no longer has this user. With --overwrite, the import suspends the account, and ends its memberships";
 
 /// A product on its way into a tenant.
 pub struct ProductImport {
     members: Members,
     present: PresentOrganizations,
-    /// The users of earlier imports that the export has not had so far, by their former ids.
+    /// The users of earlier imports that the export lacks, by their former ids.
     absent: BTreeMap<String, ImportedUser>,
     seen: HashSet<String>,
 }
@@ -42,8 +38,8 @@ impl ProductImport {
         export: &mut Export,
     ) -> Result<Self, Failure> {
         // This list comes first: the source has each of its users, unless it has deleted them.
-        let imported = upload.imported_users(tenant).await?.into_iter();
-        let present = present_organizations(upload, tenant).await?;
+        let imported = upload.imported_users(tenant).await?;
+        let present = organizations::present(upload, tenant).await?;
         let hooks = upload.node.list::<Hook>("/hooks", &[], None).await?.items;
         let has_password_hook = hooks.iter().any(|hook| hook.point == "password" && hook.enabled);
         let product = tokio::task::block_in_place(|| match command.from {
@@ -55,17 +51,24 @@ impl ProductImport {
         let members =
             product.translate(&destination, &present, &command.owner_roles, &mut export.tenant)?;
         export.tenant.notes.decisions.extend(members.rights.limited_managers(&destination));
-        Ok(Self {
-            present,
-            members,
-            absent: imported.map(|user| (user.former_id.clone(), user)).collect(),
-            seen: HashSet::new(),
-        })
+        let total = imported.len();
+        let mut absent =
+            BTreeMap::from_iter(imported.into_iter().map(|user| (user.former_id.clone(), user)));
+        for id in export.user_ids()? {
+            absent.remove(&id);
+        }
+        if upload.overwrites && members.has_all_users && absent.len() * 2 > total {
+            return Err(Failure::Usage(format!(
+                "the source lacks {} of the {total} imported users, so JANUA_SOURCE_KEY may belong to another instance. \
+                 Nothing was written. If they were really deleted, delete them in Janua first",
+                absent.len()
+            )));
+        }
+        Ok(Self { present, members, absent, seen: HashSet::new() })
     }
 
     /// Adds the memberships to a user of the export, unless an earlier one has the same id.
     pub fn complete(&mut self, user: &mut ExportedUser) {
-        self.absent.remove(&user.line.external_id);
         if self.seen.insert(user.line.external_id.clone()) {
             self.members.complete(user);
         }
@@ -79,7 +82,8 @@ impl ProductImport {
     ) -> Result<(), Failure> {
         for (id, ImportedUser { email, username, organizations, .. }) in self.absent {
             let mut former_ids = organizations.iter().filter_map(|it| it.former_id.as_ref());
-            let is_member = former_ids.any(|id| self.members.organizations.contains(id));
+            let is_member = self.members.has_member(&id)
+                || former_ids.any(|id| self.members.organizations.contains(id));
             let mut user = ExportedUser::from(ImportLine {
                 external_id: id.clone(),
                 email: email.clone(),
@@ -94,14 +98,13 @@ impl ProductImport {
                 "username": username,
                 "memberships": memberships,
                 "ssoOnly": user.line.sso_only.filter(|is_set| *is_set),
-                "suspendFor": is_deleted.then_some(["deleted"]),
+                "suspendFor": is_deleted.then_some([DELETED]),
             });
             if is_deleted {
-                let problem =
-                    Problem::new(Code::Deleted, if is_member { DELETED } else { DELETED_OUTSIDE });
+                let problem = Problem::new(Code::Deleted, DELETED_AT_SOURCE);
                 batches.summary.add_problems(&id, email.as_deref(), vec![problem]);
             }
-            if is_member || !memberships.is_empty() {
+            if is_deleted || is_member {
                 batches.push(ExportedLine::new(&line, user.problems)).await?;
             }
         }
@@ -131,23 +134,4 @@ async fn destination(upload: &Upload) -> Result<Destination, Failure> {
         permissions,
         roles: upload.node.list("/tenant/roles", &[], None).await?.items,
     })
-}
-
-/// Reads the first pages of an export, which have no users.
-async fn present_organizations(
-    upload: &Upload,
-    tenant: &CurrentTenant,
-) -> Result<PresentOrganizations, Failure> {
-    let path = format!("/admin/tenants/{}/users/export", tenant.id);
-    let mut present = PresentOrganizations::default();
-    let mut cursor = None;
-    loop {
-        let body = json!({ "organizations": true, "cursor": cursor });
-        let page: Page = upload.send(Method::POST, &path, |request| request.json(&body)).await?;
-        present.extend(page.resources);
-        cursor = page.next_cursor.filter(|next| next.starts_with(OrganizationId::PREFIX));
-        if cursor.is_none() {
-            return Ok(present);
-        }
-    }
 }

@@ -68,6 +68,7 @@ pub struct LineResult {
     pub result: Outcome,
     pub suspended: Option<bool>,
     pub mfa_enabled: Option<bool>,
+    pub signed_in: Option<bool>,
     pub errors: Vec<LineError>,
 }
 

@@ -12,15 +12,26 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};
-use crate::output::print;
+use crate::output::{print, print_error};
 
 /// Maximum length of each text of a problem, in characters.
 const MAX_TEXT_LENGTH: usize = 500;
 
 const RELEASE_ADVICE: &str = "
 Users arrive suspended if the source has disabled them, or if they lose a protection such as their second factor.
-Confirm the person's identity, then release the account with `janua users reactivate USER`.
+After your last import, confirm the person's identity, and release the account with `janua users reactivate USER`.
 Every login method then works, also for a user who had only single sign-on.
+";
+
+const OVERWRITE_ADVICE: &str = "
+Some lines differ from what Janua has, and were not applied.
+Before the switch, repeat the command with --overwrite. The source then wins, and changes made in Janua are lost.
+After the switch, this result is normal: the import has only added what was missing.
+";
+
+const RESET_ADVICE: &str = "
+Some of the accounts that --overwrite changes have signed in to Janua. If their email address or credentials change,
+they lose their sessions, and the passwords and factors that were set up in Janua.
 ";
 
 /// Result for one line.
@@ -48,6 +59,15 @@ pub struct Summary {
     second_factors: usize,
     identities: usize,
     suspended: usize,
+    /// Number of lines that only `--overwrite` would apply.
+    #[serde(skip_serializing_if = "is_zero")]
+    differs: usize,
+    /// Number of accounts that have signed in, and that the import changes, or would change with `--overwrite`.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub signed_in: usize,
+    /// True if other lines count only when they fail. The summary of a realm can then be compared with its users.
+    #[serde(skip)]
+    pub counts_only_users: bool,
     problems: Vec<LineProblem>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_imported: Vec<String>,
@@ -137,6 +157,10 @@ impl Counters {
     }
 }
 
+fn is_zero(count: &usize) -> bool {
+    *count == 0
+}
+
 fn has_only_users(types: &BTreeMap<LineType, Counters>) -> bool {
     types.keys().all(|line_type| *line_type == LineType::User)
 }
@@ -173,7 +197,7 @@ impl Summary {
         } else {
             self.passwords += usize::from(line.password_hash.is_some());
             self.second_factors += usize::from(line.totp_secret.is_some());
-            self.identities += line.identities.len();
+            self.identities += line.identities.iter().flatten().count();
             self.suspended += usize::from(line.suspended == true);
         }
         self.add_problems(&line.external_id, line.email.as_deref(), problems);
@@ -200,6 +224,9 @@ impl Summary {
             "result": outcome,
         });
         self.add_remarks(resource);
+        if self.counts_only_users && outcome != Outcome::Failed {
+            return Ok(());
+        }
         self.count(line_type, outcome, &entry)
     }
 
@@ -244,8 +271,9 @@ impl Summary {
             notes.decisions.iter().chain(&notes.differences).map(|note| printable(note)).collect();
     }
 
-    /// Completes the report and prints the result. It is a failure if a line has failed.
+    /// Completes the report and prints the result. It is a failure if a line has failed or differs.
     pub fn print(mut self, as_json: bool) -> Result<(), Failure> {
+        self.differs = self.problems.iter().filter(|problem| problem.code == Code::Differs).count();
         self.report
             .as_mut()
             .map_or(Ok(()), |report| report.writer()?.flush())
@@ -255,7 +283,10 @@ impl Summary {
         } else {
             self.text()
         })?;
-        if self.lines.failed == 0 { Ok(()) } else { Err(Failure::CheckReported) }
+        if as_json && self.differs > 0 {
+            print_error(OVERWRITE_ADVICE.trim());
+        }
+        if self.lines.failed + self.differs == 0 { Ok(()) } else { Err(Failure::CheckReported) }
     }
 
     /// The counters of all lines, and a further column for each type.
@@ -300,8 +331,15 @@ impl Summary {
             if self.dry_run { "\nDry run; nothing was written.\n" } else { "\nImport complete.\n" };
         text += &self.table();
         text.extend(counters.map(|(name, count)| format!("  {name:<15}{count:>9}\n")));
-        if self.suspended > 0 {
-            text += RELEASE_ADVICE;
+        for (name, count) in [("differs", self.differs), ("have signed in", self.signed_in)] {
+            text.extend((count > 0).then(|| format!("  {name:<15}{count:>9}\n")));
+        }
+        for (count, advice) in [
+            (self.suspended, RELEASE_ADVICE),
+            (self.differs, OVERWRITE_ADVICE),
+            (self.signed_in, RESET_ADVICE),
+        ] {
+            text.extend((count > 0).then_some(advice));
         }
         if !differences.is_empty() {
             text += &format!("\nNot imported:\n  {}\n", differences.join("\n  "));

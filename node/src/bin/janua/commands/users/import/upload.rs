@@ -30,12 +30,13 @@ use crate::reply::Resource;
 pub struct Upload {
     pub node: OperatorClient,
     pub is_dry_run: bool,
+    pub overwrites: bool,
     pub allows_lost_factors: bool,
     /// Providers of the tenant, by their names in the source.
     pub providers: BTreeMap<String, String>,
 }
 
-/// The organization or group in the tenant that takes the members of an exported one.
+/// The group in the tenant that takes the members of an exported one.
 pub enum Target {
     Existing(String),
     /// A dry run would create it.
@@ -79,11 +80,17 @@ impl Upload {
                 "the realm's SAML certificate is not active, because the tenant has SAML clients";
             export.tenant.notes.decisions.push(note.into());
         }
+        let unread = export.unread_fields();
+        export.tenant.notes.differences.extend(unread);
         summary.add_omissions(&export.tenant.notes);
-        let groups = groups::import(&export.tenant.groups, self).await?;
-        let organizations =
-            organizations::import(&export.tenant.organizations, self, summary).await?;
-        let lines = std::mem::take(&mut export.tenant.lines);
+        let groups = groups::import(&export.tenant.groups, self, summary).await?;
+        let mut lines = std::mem::take(&mut export.tenant.lines);
+        if !export.tenant.organizations.is_empty() {
+            let present = organizations::present(self, tenant).await?;
+            lines.extend(
+                export.tenant.organizations.iter().map(|it| organizations::line(it, &present)),
+            );
+        }
         let path = if lines.is_empty() && product.is_none() { USER_IMPORT } else { TENANT_IMPORT };
         let mut batches = Batches::new(self, path, export.total + lines.len() as u64, summary);
         for line in lines {
@@ -98,14 +105,10 @@ impl Upload {
             check(&mut user, &mut claims, is_email_optional);
             if !user.is_rejected() {
                 self.link_identities(&mut user, &mut claims);
-                user.line.organization_ids =
-                    ids(&user.organizations, &organizations, &mut user.problems);
-                user.line.group_ids = ids(&user.groups, &groups, &mut user.problems);
+                let ids = group_ids(&user.groups, &groups, &mut user.problems);
+                user.line.group_ids = export.tenant.shows_groups.then_some(ids);
             }
             user.complete_causes(tenant.settings.require_verified_email);
-            if !self.allows_lost_factors {
-                user.line.keep_unknown_causes();
-            }
             batches.push(line_of(user, needs_placeholder)?).await?;
         }
         match product {
@@ -231,10 +234,10 @@ impl Upload {
     }
 
     fn link_identities(&self, user: &mut ExportedUser, claims: &mut Claims) {
+        let mut linked = Vec::<Identity>::new();
         for identity in std::mem::take(&mut user.identities) {
             let name = identity.names.first().cloned().unwrap_or_default();
-            let is_linked =
-                |provider: &str| user.line.identities.iter().any(|one| one.provider == provider);
+            let is_linked = |provider: &str| linked.iter().any(|one| one.provider == provider);
             let loss = match (self.provider_of(&identity), identity.subject) {
                 (None, _) => format!("The provider {name} needs --provider {name}=NEW"),
                 (_, None) => format!("The export has no subject of the provider {name}"),
@@ -244,7 +247,7 @@ impl Upload {
                 (Some(provider), Some(subject))
                     if claims.insert("identity", &format!("{provider} {subject}")) =>
                 {
-                    user.line.identities.push(Identity { provider: provider.into(), subject });
+                    linked.push(Identity { provider: provider.into(), subject });
                     continue;
                 }
                 _ => format!("An earlier user has this identity of the provider {name}"),
@@ -252,8 +255,9 @@ impl Upload {
             user.add_problem(Code::IdentityLost, loss);
         }
         if user.has_only_enterprise_identities {
-            *user.line.sso_only.get_or_insert_default() |= user.line.identities.is_empty();
+            *user.line.sso_only.get_or_insert_default() |= linked.is_empty();
         }
+        user.line.identities = (user.shows_identities || !linked.is_empty()).then_some(linked);
     }
 
     /// The tenant's provider for an identity. These three have the same subjects for every client.
@@ -325,8 +329,8 @@ fn check(user: &mut ExportedUser, claims: &mut Claims, is_email_optional: bool) 
     }
 }
 
-/// Returns the ids that the organizations or groups of a user have in the tenant.
-fn ids(
+/// Returns the ids that the groups of a user have in the tenant.
+fn group_ids(
     keys: &[String],
     targets: &HashMap<&str, Target>,
     problems: &mut Vec<Problem>,
