@@ -23,7 +23,12 @@ async fn import(clerk: &Source, application: &Copy, hash_of_bo: &str) -> Value {
     let csv = tempfile::NamedTempFile::new().expect("a file");
     let header = "id,primary_email_address,password_digest,password_hasher,totp_secret\n";
     fs::write(&csv, header.to_owned() + &rows.concat()).expect("a file");
-    let command = clerk.import().await.and(csv.path()).with("JANUA_OPERATOR_TOKEN", OPERATOR_TOKEN);
+    let command = clerk
+        .import()
+        .await
+        .and(csv.path())
+        .and("--overwrite")
+        .with("JANUA_OPERATOR_TOKEN", OPERATOR_TOKEN);
     command.with("JANUA_URL", application.api.base() + "/id").run().await.expect_success().json()
 }
 
@@ -70,6 +75,7 @@ async fn each_person_has_the_rights_of_the_source_or_is_named_in_the_report() {
     ada.expect_text("Apex");
     assert!(!can_create_project(&mut ada).await);
     assert!(can_create_project(&mut sign_in(&application, "bo@acme.example", NEW[0]).await).await);
+    let mut di = sign_in(&application, "di@acme.example", OLD[0]).await;
     assert!(!can_create_project(&mut di).await);
     for (email, refusal, code, id) in [
         ("cy@acme.example", "suspended", "second_factor_lost", "user_cy"),

@@ -19,6 +19,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 pub(super) const ALLOW: &str = "--allow-lost-factors";
+pub(super) const OVERWRITE: &str = "--overwrite";
 const PAGE: &str = "https://app.example.com/callback";
 
 fn sample(name: &str) -> PathBuf {
@@ -97,7 +98,8 @@ async fn move_in(source: &str) -> (Node, Value) {
             .run()
             .await
             .expect_success();
-        assert_eq!(run(command_of_guide(&node, source)).await["unchanged"], 4);
+        let after_switch = command_of_guide(&node, source).run().await;
+        assert_eq!(json!([after_switch.code, result(&after_switch)["differs"]]), json!([1, 2]));
         assert_eq!(user(&node, "bo").await["requiredActions"], json!(["enroll_mfa"]));
     }
     let bo = log_in("bo").await.expect_ok(200);
@@ -223,7 +225,7 @@ async fn an_import_takes_no_account_and_no_organization_of_a_stranger() {
 pub(super) async fn import_content(node: &Node, source: &str, content: impl AsRef<[u8]>) -> Value {
     let file = node.directory().join("export");
     fs::write(&file, content).unwrap();
-    result(&import(node, source, &file).run().await)
+    result(&import(node, source, &file).and(OVERWRITE).run().await)
 }
 
 #[tokio::test]

@@ -10,13 +10,12 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::import_command::{
-    ALLOW, codes, command_of_guide, get, import, import_content, result, user,
+    ALLOW, OVERWRITE, codes, command_of_guide, get, import, import_content, result, user,
 };
 
 #[tokio::test]
 async fn an_allowed_loss_of_a_factor_suspends_only_users_whom_the_source_has_disabled() {
     let node = Node::start().await;
-    command_of_guide(&node, "auth0").run().await.expect_success();
     let done = command_of_guide(&node, "auth0").and(ALLOW).run().await;
     assert_eq!(result(&done)["suspended"], 1);
     let bo = user(&node, "bo").await;
@@ -84,8 +83,9 @@ async fn a_secret_that_is_supplied_by_the_guide_outlasts_the_next_import() {
     command_of_guide(&node, "auth0").run().await.expect_success();
     let line =
         json!({ "externalId": "auth0|legacy-2", "email": "bo@example.com", "totpSecret": secret });
-    super::imports::import(&node, &[line]).await.expect_ok(200);
-    let again = result(&command_of_guide(&node, "auth0").run().await);
+    import_content(&node, "janua", line.to_string()).await;
+    manage(&node, Method::POST, "bo", "/reactivate", json!({})).await;
+    let again = result(&command_of_guide(&node, "auth0").and(OVERWRITE).run().await);
     assert_eq!([&again["unchanged"], &again["suspended"]], [4, 1]);
     assert_eq!(codes(&again), ["no_email"]);
     let login = node.api.login("bo@example.com", "lantern-bo-42").await.expect_ok(200);
@@ -96,13 +96,13 @@ async fn a_secret_that_is_supplied_by_the_guide_outlasts_the_next_import() {
 
 #[tokio::test]
 async fn a_required_action_of_keycloak_suspends_unless_janua_asks_for_it() {
-    let node = Node::start().await;
     let users = [("ada", "UPDATE_PASSWORD"), ("bob", "VERIFY_EMAIL"), ("cyd", "wait-for-approval")];
     let users = users.map(|(name, action)| {
         json!({ "username": name, "email": format!("{name}@example.com"), "enabled": true, "requiredActions": [action] })
     });
     let realm = json!({ "realm": "shop", "users": users }).to_string();
     for (is_asked, count, status) in [(false, 2, "suspended"), (true, 1, "active")] {
+        let node = Node::start().await;
         node.configure(json!({ "requireVerifiedEmail": is_asked })).await;
         assert_eq!(import_content(&node, "keycloak", &realm).await["suspended"], count);
         assert_eq!(user(&node, "bob").await["status"], status);
@@ -123,7 +123,8 @@ async fn a_user_whom_the_command_rejects_is_still_suspended() {
         let file = node.directory().join("realm.json");
         fs::write(&file, json!({ "realm": "shop", "users": users }).to_string()).unwrap();
         let problems =
-            result(&import(&node, "keycloak", &file).run().await)["problems"].to_string();
+            result(&import(&node, "keycloak", &file).and(OVERWRITE).run().await)["problems"]
+                .to_string();
         assert_eq!(problems.contains("may be suspended"), !is_enabled, "{problems}");
         assert_eq!(user(&node, "bob").await["status"], status);
     }
@@ -136,66 +137,54 @@ async fn manage(node: &Node, method: Method, name: &str, suffix: &str, body: Val
     node.manage(method, &path, body).await.expect_ok(200);
 }
 
-/// Imports users of Auth0 from an object with their further fields, by name.
-async fn import_auth0(node: &Node, mut users: Value) -> Value {
-    let mut lines = Vec::new();
-    for (name, fields) in users.as_object_mut().unwrap() {
-        fields["user_id"] = format!("email|{name}").into();
-        fields["email"] = format!("{name}@example.com").into();
-        lines.push(fields.to_string());
-    }
-    import_content(node, "auth0", lines.join("\n")).await
+#[tokio::test]
+async fn without_overwrite_a_changed_user_ends_the_command_with_its_remedy() {
+    let node = Node::start().await;
+    let file = node.directory().join("export");
+    let hash = "$2b$06$jPbzZuvUychYvFxm9tQ5hOixSVweJG9/wVh5dGehNckosP43a4PT.";
+    fs::write(
+        &file,
+        format!("id,primary_email_address,password_digest\n1,ada@example.com,{hash}\n"),
+    )
+    .unwrap();
+    import(&node, "clerk", &file).run().await.expect_success();
+    let session = node.api.login("ada@example.com", "lantern-ada-42").await.expect_ok(200);
+    assert!(session.data()["session"].is_object());
+
+    let refused = import(&node, "clerk", &file).run().await;
+    assert!(refused.code == Some(1) && refused.stderr.contains(OVERWRITE), "{refused:?}");
+    assert_eq!(codes(&result(&refused)), ["differs"]);
+    let planned = import(&node, "clerk", &file).and(OVERWRITE).and("--dry-run").run().await;
+    assert_eq!(result(&planned.expect_success())["signedIn"], 1);
+    assert_eq!(user(&node, "ada").await["sessionCount"], 1);
+    import(&node, "clerk", &file).and(OVERWRITE).run().await.expect_success();
+    assert_eq!(user(&node, "ada").await["sessionCount"], 0);
 }
 
 #[tokio::test]
-async fn an_import_keeps_a_suspension_of_the_backend() {
+async fn usernames_move_and_the_report_names_each_field_that_nothing_reads() {
     let node = Node::start().await;
-    let run = async |is_banned: bool| {
-        let lines = ["bo", "cy"].map(|name| {
-            json!({ "id": name, "email": format!("{name}@example.com"), "suspended": is_banned })
-        });
-        let response = super::imports::import(&node, &lines).await.expect_ok(200);
-        response.data()["errors"].clone()
-    };
-    run(true).await;
-    manage(&node, Method::POST, "bo", "/suspend", json!({})).await;
-    assert_eq!(run(false).await, json!([]));
-    assert_eq!(user(&node, "bo").await["status"], "suspended");
-    assert_eq!(user(&node, "cy").await["status"], "active");
-}
-
-#[tokio::test]
-async fn a_field_that_auth0_omits_is_empty_if_another_user_has_it() {
-    let node = Node::start().await;
-    let ban = json!({ "blocked": true });
-    let factor = json!({ "multifactor": ["guardian"] });
-    for (users, suspended) in [
-        (json!({ "ada": factor, "bo": factor, "cy": ban, "di": ban }), 4),
-        (json!({ "ada": {}, "bo": {}, "cy": ban, "di": ban }), 4),
-        (json!({ "ada": {}, "bo": factor, "cy": {}, "di": ban }), 2),
+    node.configure(json!({ "usernames": { "emailOptional": true } })).await;
+    let auth0 = json!({ "user_id": "email|1", "username": "ada", "nickname": "A", "last_ip": "::1", "roles": [] });
+    for (source, content, name, unread) in [
+        ("auth0", auth0.to_string(), "ada", "nickname"),
+        (
+            "clerk",
+            "id,primary_email_address,username,locked,roles\n2,,boris,true,\n".into(),
+            "boris",
+            "locked",
+        ),
     ] {
-        assert_eq!(import_auth0(&node, users).await["suspended"], suspended);
+        let summary = import_content(&node, source, content).await;
+        let notes = summary["notImported"].as_array().unwrap().iter().filter_map(Value::as_str);
+        let fields =
+            notes.filter(|it| it.ends_with("is not read")).filter_map(|it| it.split(':').next());
+        assert_eq!(Vec::from_iter(fields), [unread]);
+        assert_eq!(
+            get(&node, "/users").await["users"].to_string().matches(&format!("\"{name}\"")).count(),
+            1
+        );
     }
-}
-
-#[tokio::test]
-async fn a_file_of_auth0_ends_only_the_suspensions_that_it_shows() {
-    let node = Node::start().await;
-    let ban = json!({ "blocked": true });
-    let factor = json!({ "multifactor": ["guardian"] });
-    import_auth0(&node, json!({ "bo": factor, "cy": ban })).await;
-    import_auth0(&node, json!({ "bo": {}, "cy": {} })).await;
-    let complete = node.directory().join("complete");
-    let partial = node.directory().join("export");
-    let ada = json!({ "user_id": "email|ada", "email": "ada@example.com", "blocked": false, "multifactor": [] });
-    fs::write(&complete, ada.to_string()).unwrap();
-    let both = result(&import(&node, "auth0", &complete).and(&partial).run().await);
-    assert_eq!(both["suspended"], 2);
-    assert_eq!(both["notImported"].to_string().matches("in file 2").count(), 2, "{both}");
-
-    import_auth0(&node, json!({ "bo": { "blocked": false }, "cy": { "blocked": false } })).await;
-    assert_eq!(user(&node, "bo").await["status"], "suspended");
-    assert_eq!(user(&node, "cy").await["status"], "active");
 }
 
 #[tokio::test]

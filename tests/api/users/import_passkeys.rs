@@ -1,4 +1,4 @@
-//! `janua users import --issuer`: the issuer and the passkeys of a Keycloak realm.
+//! `janua users import --issuer`: the issuer and the passkeys of a Keycloak realm. Passkeys in an export of Janua.
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
@@ -67,14 +67,17 @@ async fn a_passkey_of_keycloak_signs_in_with_its_own_user_handle() {
     taken.expect_failure(1, "has the host");
 
     let second = realm(&[user("kim", &[(PASSWORDLESS, &laptop), (PASSWORDLESS, &foreign)])]);
-    import(&node, &second, &[ISSUER]).await.expect_success();
+    import(&node, &second, &[ISSUER, "--overwrite"]).await.expect_success();
     let thief = realm(&[user("eve", &[(PASSWORDLESS, &laptop)])]);
     assert_eq!(import(&node, &thief, &[ISSUER, "--json"]).await.json()["failed"], 1);
     assert_eq!(login_status(&node, &mut laptop).await, 200);
     assert_eq!(login_status(&node, &mut foreign).await, 401);
 
-    let late = import(&node, &first, &[ISSUER]).await.expect_success();
-    assert!(late.stdout.contains("passkeys: is not applied"), "{}", late.stdout);
+    assert_eq!(
+        import(&node, &second, &[ISSUER, "--json"]).await.expect_success().json()["unchanged"],
+        1
+    );
+    assert_eq!(import(&node, &first, &[ISSUER]).await.code, Some(1));
     assert_eq!(login_status(&node, &mut removed).await, 401);
 }
 
@@ -104,4 +107,34 @@ async fn a_passkey_does_not_make_up_for_a_lost_second_factor() {
     ] }]);
     import(&node, &with_flow, &[ISSUER]).await.expect_success();
     assert_eq!(login_status(&node, &mut lou).await, 403);
+}
+
+#[tokio::test]
+async fn an_exported_passkey_signs_in_under_the_same_domain_and_is_a_lost_factor_elsewhere() {
+    let start = async |url: &str| Node::with("http.public_url", url).start().await;
+    let source = start("https://example.com").await;
+    let ada = source.register("ada").await;
+    let mut key = Authenticator::new();
+    let options = ada.session.begin_passkey_registration().await;
+    let response = key.create_passkey_at("https://example.com", &options);
+    ada.session.complete_passkey_registration(response).await.expect_ok(201);
+    let export = Janua::command(["users", "export", "--organizations"]).against(&source);
+    let file = source.directory().join("users.ndjson");
+    std::fs::write(&file, export.run().await.expect_success().stdout).expect("a file");
+    let import = async |node: &Node| {
+        let command = Janua::command("users import --json --from janua".split(' ')).and(&file);
+        command.against(node).run().await.expect_success().json()
+    };
+
+    let same = start("https://example.com").await;
+    assert_eq!(import(&same).await["problems"], json!([]));
+    let options = same.api.begin_passkey_login(json!({})).await;
+    same.api
+        .complete_passkey_login(key.sign_at("https://example.com", &options))
+        .await
+        .expect_ok(200);
+
+    let other = start("https://example.org").await;
+    assert_eq!(import(&other).await["problems"][0]["code"], "second_factor_lost");
+    other.api.login(&ada.email, &ada.password).await.expect_error(403, "account_suspended");
 }

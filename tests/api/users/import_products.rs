@@ -14,10 +14,10 @@ use janua_tests::{Browser, Node};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::import_command::{command_of_guide, get, import, result};
+use super::import_command::{OVERWRITE, command_of_guide, get, import, result};
 
 async fn run(command: Janua, node: &Node) -> Value {
-    result(&command.against(node).run().await.expect_success())
+    result(&command.and(OVERWRITE).against(node).run().await.expect_success())
 }
 
 fn file(node: &Node, lines: impl IntoIterator<Item = Value>) -> PathBuf {
@@ -96,7 +96,7 @@ async fn a_product_leaves_clerk_closed_and_moves_on_unchanged() {
     assert!(export.0.iter().any(|line| line["roleMapping"]["groups"]["Readers"].is_string()));
     node.create_tenant("copy").await;
     let command = import(&node, "janua", &file(&node, export.0.clone())).and("--tenant=copy");
-    assert_eq!(run(command, &node).await["problems"], json!([]));
+    assert_eq!(result(&command.run().await.expect_success())["problems"], json!([]));
     assert_eq!(Export::of(&node, "copy").await, export);
     node.api.for_tenant("copy").login(&zoe.email, &zoe.password).await.expect_ok(200);
 }
@@ -145,10 +145,8 @@ async fn a_failing_or_incomplete_source_removes_nobody() {
     // The key of another instance shows other users and other organizations.
     source.state.as_object_mut().unwrap().values_mut().for_each(|list| *list = json!([]));
     let csv = workspace().join("tests/api/users/exports/clerk-users.csv");
-    let summary = run(source.import().await.and(&csv).and("--report").and(&report), &node).await;
-    assert_eq!(named(&summary, "deleted").len(), 10);
-    assert!(summary["notImported"][0].as_str().unwrap().contains("different instances"));
-    assert!(fs::read(&report).unwrap().len() < ids.len());
+    let other = source.import().await.and(&csv).and(OVERWRITE).against(&node);
+    other.run().await.expect_failure(2, "another instance");
     assert_eq!(Export::of(&node, "default").await, before);
 }
 
@@ -161,7 +159,7 @@ async fn a_role_that_cannot_manage_members_any_more_is_reported_until_it_can() {
     let role = json!({ "id": "role_lead", "key": "org:team_lead", "permissions": manage });
     source.list("/v1/organization_roles").push(role);
     let note = async || {
-        let notes = run(source.import().await, &node).await["notImported"].take();
+        let notes = result(&source.import().await.against(&node).run().await)["notImported"].take();
         let mut notes = notes.as_array().unwrap().iter().filter_map(Value::as_str);
         notes.find(|note| note.contains("team_lead")).map(String::from)
     };
@@ -193,8 +191,9 @@ async fn roles_of_auth0_open_no_endpoint_and_never_merge() {
         run(source.import().await.and(&users).and("--owner-role=Administrator"), &node).await;
     assert_eq!(
         (&summary["suspended"], named(&summary, "renamed")[0]),
-        (&json!(0), "app:members:write")
+        (&json!(1), "app:members:write")
     );
+    assert_eq!(named(&summary, "still_suspended"), ["samlp|globex|flo"]);
     let export = Export::of(&node, "default").await;
     assert_eq!(
         export.line("billing_manager")["permissions"],
@@ -334,15 +333,13 @@ async fn what_clerk_takes_away_ends_and_its_file_alone_lifts_nothing() {
     let summary = run(source.import().await.and(&csv), &node).await;
     assert_eq!(named(&summary, "connection_lost"), ["org_globex", "org_acme"]);
     let export = Export::of(&node, "default").await;
-    assert!(
-        ["passwordHash", "identities"].iter().all(|name| export.line("user_ada")[name].is_null())
-    );
+    let ada = export.line("user_ada");
+    assert_eq!(json!([ada["passwordHash"], ada["identities"]]), json!([null, []]));
     assert_eq!(
         export.line("org_acme")["domains"][2],
         json!({ "domain": "globex.example", "verified": true })
     );
     assert_eq!(run(import(&node, "clerk", &csv), &node).await["suspended"], 2);
-    node.api.login("ada@acme.example", "lantern-ada-42").await.expect_http(401);
     fs::write(&csv, "id,primary_email_address,banned\nuser_ed,ed@acme.example,false\n").unwrap();
     assert_eq!(
         run(import(&node, "clerk", &csv).and("--allow-lost-factors"), &node).await["suspended"],
@@ -356,4 +353,42 @@ async fn what_clerk_takes_away_ends_and_its_file_alone_lifts_nothing() {
         [&export.roles("user_di")[0], &export.roles("user_cy")[0]],
         ["owner", "project_lead"]
     );
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js"]
+async fn an_endless_lock_and_a_deletion_with_the_organization_suspend() {
+    let node = Node::start().await;
+    let mut source = Source::start("clerk").await;
+    run(source.import().await, &node).await;
+    let users = source.list("/v1/users");
+    users[0]["locked"] = true.into();
+    users[1]["locked"] = true.into();
+    users[1]["lockout_expires_in_seconds"] = 600.into();
+    users.retain(|user| user["id"] != "user_flo");
+    source.list("/v1/organizations").pop();
+    source
+        .list("/v1/organization_memberships")
+        .retain(|it| it["organization"]["id"] != "org_globex");
+    run(source.import().await, &node).await;
+    let export = Export::of(&node, "default").await;
+    let suspended = ["user_ada", "user_bo", "user_flo"].map(|id| &export.line(id)["suspended"]);
+    assert_eq!(suspended, [true, false, true]);
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js"]
+async fn a_failed_domain_of_workos_stays_unverified_and_roles_of_a_directory_are_reported() {
+    let node = Node::start().await;
+    let mut source = Source::start("workos").await;
+    let domains = json!([{ "domain": "acme.example", "state": "failed" }]);
+    source.list("/organizations")[0]["domains"] = domains.clone();
+    let connection = json!({ "id": "conn_2", "state": "validating", "organization_id": "org_acme", "domains": domains });
+    source.list("/connections").push(connection);
+    source.list("/user_management/organization_memberships")[0]["directory_managed"] = true.into();
+    let summary = run(source.import().await, &node).await;
+    assert!(summary["notImported"].to_string().contains("Map its groups"), "{summary}");
+    let export = Export::of(&node, "default").await;
+    let unverified = json!({ "domain": "acme.example", "verified": false });
+    assert!(export.line("org_acme")["domains"].as_array().unwrap().contains(&unverified));
 }

@@ -117,9 +117,6 @@ async fn an_account_works_without_an_email_address() {
         ada.post("/organizations/invites/accept", json!({ "token": token })).await.status,
         403
     );
-    ada.sets_rules(&acme, json!({ "allowedDomains": ["example.com"] })).await.expect_ok(200);
-    let joined = import(&node, &[json!({ "username": "bo", "organizationIds": [acme] })]).await;
-    assert!(joined.text.contains("rejects the member"), "{}", joined.text);
 
     ada.put("/users/me", json!({ "email": "a@example.com" })).await.expect_ok(200);
     let token = json!({ "token": node.mail_to("a@example.com").await.token() });

@@ -43,11 +43,16 @@ struct Timing {
 impl Tenant {
     async fn with(users: usize) -> Self {
         let node = cheap_logins().start().await;
-        let organization = node.register("owner").await.session.creates_organization("Acme").await;
+        let acme = json!({ "type": "organization", "formerId": "acme", "name": "Acme" });
+        let request =
+            node.server(Method::POST, "/tenant/import?report=true").body(acme.to_string());
+        let created = answer(request.header("Content-Type", "application/x-ndjson")).await;
+        let organization = created.data()["results"][0]["id"].as_str().expect("an id").to_owned();
+        let memberships = json!([{ "organization": "acme", "roles": ["member"] }]);
         let describe = |number: usize| {
             let email = format!("user-{number}@example.com");
             let name = if number == 0 { "Lovelace".to_owned() } else { format!("Smith-{number}") };
-            json!({ "email": email, "firstName": "Ada", "lastName": name, "organizationIds": [organization] })
+            json!({ "email": email, "firstName": "Ada", "lastName": name, "memberships": memberships })
                 .to_string()
         };
         import(&node.api, &node.keys().secret, 0..users, describe).await;

@@ -108,7 +108,7 @@ async fn import(api: &Api, key: &str, users: Range<usize>, describe: impl Fn(usi
     for begin in users.clone().step_by(AT_ONCE) {
         let some = begin..users.end.min(begin + AT_ONCE);
         let body: String = some.map(|number| describe(number) + "\n").collect();
-        let request = api.request(Method::POST, "/users/import").header("X-API-Key", key);
+        let request = api.request(Method::POST, "/tenant/import").header("X-API-Key", key);
         let request = request.header("Content-Type", "application/x-ndjson").body(body);
         answer(request.timeout(Duration::from_secs(600))).await.expect_ok(200);
     }

@@ -163,10 +163,10 @@ async fn a_dry_run_has_the_results_of_the_import_and_writes_nothing() {
     lines.extend((3..150).map(|id| json!({ "id": id, "email": format!("{id}@example.com") })));
     lines.push(json!({ "id": 150, "email": "3@example.com" }));
     lines.push(json!({ "id": 1, "email": "taken@example.com", "firstName": "Ada" }));
-    let planned = results(&server, "dryRun=true", &lines).await;
+    let planned = results(&server, "overwrite=true&dryRun=true", &lines).await;
     assert_eq!(get(&server, "/users").await.json()["data"]["totalCount"], 1);
     assert_eq!(user(&server, "1").await["firstName"], Value::Null);
-    assert_eq!(results(&server, "", &lines).await, planned);
+    assert_eq!(results(&server, "overwrite=true", &lines).await, planned);
     assert_eq!(
         [&planned[0], &planned[1], &planned[148], &planned[149]],
         ["failed", "created", "failed", "updated"]
@@ -174,9 +174,9 @@ async fn a_dry_run_has_the_results_of_the_import_and_writes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_the_first_login_an_import_updates_the_profile_and_the_ban_but_no_address() {
+async fn an_import_that_overwrites_wins_in_what_its_line_states() {
     let server = TestServer::new().await;
-    let run = async |line: Value| results(&server, "", &[line]).await.remove(0);
+    let run = async |line: Value| results(&server, "overwrite=true", &[line]).await.remove(0);
     let first = json!({
         "id": 1, "email": "a@example.com", "firstName": "Ada", "passwordHash": HASH,
         "appMetadata": { "plan": "gold" }, "identities": [{ "provider": "github", "subject": 7 }],
@@ -196,11 +196,9 @@ async fn after_the_first_login_an_import_updates_the_profile_and_the_ban_but_no_
     assert_eq!(run(later.clone()).await, "updated");
     later["suspended"] = true.into();
     assert_eq!([run(later.clone()).await, run(later.clone()).await], ["updated", "unchanged"]);
-    later["suspended"] = false.into();
-    assert_eq!(run(later).await, "updated");
     let last = user(&server, "1").await;
     let values = ["firstName", "email", "status"].map(|name| last[name].as_str().unwrap());
-    assert_eq!((values, &last["sessionCount"]), (["Eve", "b@example.com", "active"], &json!(0)));
+    assert_eq!((values, &last["sessionCount"]), (["Eve", "c@example.com", "suspended"], &json!(0)));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -229,21 +227,22 @@ async fn an_identity_of_another_user_or_of_an_unknown_provider_is_reported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_later_import_reports_a_second_factor_that_it_cannot_apply_and_restores_no_deleted_user()
-{
+async fn a_later_import_restores_no_deleted_user_who_has_signed_in() {
     let server = TestServer::new().await;
-    let mut line = json!({ "id": 1, "email": "a@example.com", "passwordHash": HASH });
+    let line = json!({ "id": 1, "email": "a@example.com", "passwordHash": HASH });
     let delete = async || {
         let path = format!("/users/{}", user(&server, "1").await["id"].as_str().unwrap());
         let request = Request::delete(path).header("x-api-key", server.secret.as_str());
         assert_eq!(send(&server.app, request, "").await.status, 200);
     };
-    import(&server, &[line.clone()]).await;
+    import(&server, std::slice::from_ref(&line)).await;
     delete().await;
-    assert_eq!(results(&server, "", &[line.clone()]).await, ["created"], "nobody has signed in");
+    assert_eq!(
+        results(&server, "", std::slice::from_ref(&line)).await,
+        ["created"],
+        "nobody has signed in"
+    );
     assert_eq!(log_in(&server, "a@example.com").await.status, 200);
-    line["totpSecret"] = "JBSWY3DPEHPK3PXP".into();
-    assert!(import(&server, &[line.clone()]).await["errors"].to_string().contains("totpSecret"));
     delete().await;
     assert_eq!(import(&server, &[line]).await["errors"][0]["code"], "resource_not_found");
     assert_eq!(get(&server, "/users").await.json()["data"]["totalCount"], 0);
@@ -284,7 +283,7 @@ async fn an_import_finds_its_user_after_the_external_id_has_passed_to_another() 
     }
     let suspension = json!({ "id": 1, "email": "1@example.com", "suspended": true });
     assert_eq!(
-        results(&server, "", &[suspension, line(2), line(3)]).await,
+        results(&server, "overwrite=true", &[suspension, line(2), line(3)]).await,
         ["updated", "unchanged", "failed"]
     );
     assert_eq!(user(&server, "3").await["status"], "suspended");

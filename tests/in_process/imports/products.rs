@@ -51,13 +51,20 @@ impl Tenant {
         tenant
     }
 
-    /// Returns the result of each line with its codes. A dry run must predict them.
     async fn import(&self, lines: &[Value]) -> Vec<String> {
+        self.import_with("overwrite=true", lines).await
+    }
+
+    /// Returns the result of each line with its codes. A dry run must predict them.
+    async fn import_with(&self, query: &str, lines: &[Value]) -> Vec<String> {
         let mut runs = Vec::new();
         for is_dry in [true, false] {
-            let reply =
-                import_at(&self.0, &format!("/tenant/import?report=true&dryRun={is_dry}"), lines)
-                    .await;
+            let reply = import_at(
+                &self.0,
+                &format!("/tenant/import?report=true&dryRun={is_dry}&{query}"),
+                lines,
+            )
+            .await;
             runs.push(Vec::from_iter(reply["results"].as_array().unwrap().iter().map(|line| {
                 let codes = line["errors"].as_array().unwrap().iter().map(|error| &error["code"]);
                 let words = [&line["result"]].into_iter().chain(codes).filter_map(Value::as_str);
@@ -118,14 +125,14 @@ async fn a_refused_value_does_not_fall_back_to_a_wider_default() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_role_mapping_follows_its_source_until_it_changes_in_janua() {
+async fn a_second_line_completes_a_role_mapping_and_only_overwrite_changes_one() {
     let tenant = Tenant::with_product().await;
     let line = |default_role: &str, role: &str| {
         acme(&json!({ "roleMapping": { "defaultRole": default_role, "groups": { "IT": role } } }))
     };
     let stored = async || tenant.get("/organizations/ACME/role-mapping").await;
     for result in ["updated", "unchanged"] {
-        assert_eq!(tenant.line(line("viewer", "auditor")).await, result);
+        assert_eq!(tenant.import_with("", &[line("viewer", "auditor")]).await, [result]);
     }
     assert!(stored().await["groups"]["IT"].as_str().unwrap().starts_with("role_"));
     assert_eq!(tenant.line(line("viewer", "owner")).await, "unchanged validation_error");
@@ -133,7 +140,7 @@ async fn a_role_mapping_follows_its_source_until_it_changes_in_janua() {
     assert_eq!(stored().await, json!({ "defaultRole": "viewer", "groups": { "IT": "admin" } }));
 
     tenant.call("PUT /organizations/ACME/role-mapping", json!({ "groups": {} })).await;
-    tenant.line(line("member", "admin")).await;
+    assert_eq!(tenant.import_with("", &[line("viewer", "auditor")]).await, ["unchanged differs"]);
     assert_eq!(stored().await, json!({ "defaultRole": "viewer", "groups": {} }));
 }
 
@@ -160,40 +167,40 @@ async fn a_product_arrives_with_its_rights_and_the_same_input_writes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_changed_or_removed_in_janua_stays_so() {
+async fn changes_in_janua_stay_unless_the_import_overwrites() {
     let tenant = Tenant::with_product().await;
-    let change = json!({ "name": "Acme Ltd", "settings": { "sessionTimeout": 600 } });
-    tenant.call("PATCH /organizations/ACME", change).await;
+    tenant.call("PATCH /permissions/org:invoices:pay", json!({ "name": "Settle" })).await;
+    tenant.call("PATCH /organizations/ACME", json!({ "name": "Acme Ltd" })).await;
     tenant.call("PATCH /tenant/roles/billing_manager", json!({ "permissions": [] })).await;
-    tenant.call("POST /organizations/ACME/members/ADA/role", json!({ "role": "viewer" })).await;
-    assert_eq!(tenant.import(&product()).await, ["unchanged"; 5], "the source has no news");
-
-    let news = acme(
-        &json!({ "name": "Apex", "settings": { "sessionTimeout": 900, "mfaRequired": true } }),
-    );
+    tenant.call("DELETE /organizations/ACME/members/ADA", json!({})).await;
+    let head = tenant.get("/audit/head").await;
+    let differs = "unchanged differs";
     assert_eq!(
-        tenant.import(&[news, member(&["admin"])]).await,
-        ["updated kept", "unchanged kept"]
+        tenant.import_with("", &product()).await,
+        [differs, differs, differs, "unchanged", differs]
     );
-    let Value::Object(now) = tenant.get("/organizations/ACME").await else { panic!() };
-    assert_eq!(
-        json!([now["name"], now["settings"]["sessionTimeout"], now["settings"]["mfaRequired"]]),
-        json!(["Acme Ltd", 600, true])
-    );
-    assert_eq!(tenant.role_of_ada().await, "viewer");
+    assert_eq!(tenant.get("/audit/head").await["sequence"], head["sequence"]);
+    assert_eq!(tenant.role_of_ada().await, Value::Null, "no removed membership returns");
 
-    for path in [
-        "/organizations/ACME/members/ADA",
-        "/organizations/ACME/domains/acme.example",
-        "/permissions/org:invoices:pay",
-    ] {
-        tenant.call(&format!("DELETE {path}"), json!({})).await;
+    assert_eq!(
+        tenant.import(&product()).await,
+        ["updated", "updated", "updated", "unchanged", "updated"]
+    );
+    assert_eq!(tenant.get("/organizations/ACME").await["name"], "Acme");
+    assert!(tenant.ada_may(PAY).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deleted_permission_or_organization_returns() {
+    let tenant = Tenant(TestServer::new().await);
+    let lines =
+        [product().remove(0), json!({ "type": "organization", "formerId": 1, "name": "One" })];
+    for _ in 0..2 {
+        assert_eq!(tenant.import_with("", &lines).await, ["created"; 2]);
+        let id = tenant.get("/organizations").await["organizations"][0]["id"].take();
+        tenant.call(&format!("DELETE /organizations/{}", id.as_str().unwrap()), json!({})).await;
+        tenant.call("DELETE /permissions/org:invoices:pay", json!({})).await;
     }
-    let results = tenant.import(&product()).await;
-    assert_eq!([&results[0], &results[1], &results[4]], ["unchanged kept"; 3]);
-    tenant.call("DELETE /organizations/ACME", json!({})).await;
-    assert_eq!(tenant.line(acme(&json!({}))).await, "unchanged kept");
-    assert_eq!(tenant.get("/organizations").await["organizations"], json!([]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -223,10 +230,8 @@ async fn a_membership_or_domain_that_its_list_lacks_always_ends() {
         );
         assert_eq!(tenant.role_of_ada().await, Value::Null, "the user escapes no removal");
     }
-    tenant
-        .call("POST /organizations/ACME/members", json!({ "userId": ADA, "role": "member" }))
-        .await;
-    assert_eq!(tenant.import(&lines).await, ["unchanged"; 2], "no import has made this membership");
+    tenant.call("POST /organizations", json!({ "name": "Own", "ownerId": ADA })).await;
+    assert_eq!(tenant.import(&lines).await, ["unchanged"; 2], "this organization has no former id");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -278,28 +283,17 @@ async fn a_bad_line_fails_alone_and_a_bad_value_is_left_out() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_a_closed_organization_replaces_the_suspension_for_single_sign_on() {
+async fn only_required_single_sign_on_for_the_domain_replaces_the_suspension() {
     let tenant = Tenant::with_product().await;
     let sso_only = ada(&json!({ "ssoOnly": true }));
     assert_eq!(tenant.line(sso_only.clone()).await, "updated sso_lost suspended");
-    assert_eq!(
-        tenant.line(ada(&json!({ "suspended": false }))).await,
-        "unchanged sso_lost suspended"
-    );
-    let moved = ada(&json!({ "email": "a%b@home.example", "ssoOnly": false, "memberships": [] }));
     let closed = acme(&json!({ "settings": { "ssoRequired": true, "ssoFallback": false } }));
-    assert_eq!(tenant.import(&[closed.clone(), sso_only.clone()]).await, ["updated"; 2]);
-
-    tenant.call("PATCH /organizations/ACME", json!({ "settings": { "ssoRequired": false } })).await;
-    assert_eq!(
-        tenant.import(&[closed, sso_only.clone()]).await,
-        ["unchanged"; 2],
-        "it was imported closed"
-    );
-    assert_eq!(tenant.line(moved).await, "failed validation_error");
-    assert_eq!(tenant.get("/users/ADA").await["status"], "suspended", "she keeps the address");
+    let results = tenant.import(&[closed, sso_only.clone()]).await;
+    assert_eq!(results, ["updated", "unchanged still_suspended suspended"]);
     tenant.call("POST /users/ADA/reactivate", json!({})).await;
-    assert_eq!(tenant.line(sso_only).await, "unchanged", "a release stays");
+    assert_eq!(tenant.line(sso_only).await, "unchanged");
+    let moved = ada(&json!({ "email": "ada@home.example", "ssoOnly": true }));
+    assert_eq!(tenant.line(moved).await, "updated sso_lost suspended");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -346,6 +340,4 @@ async fn a_password_and_an_app_end_if_the_source_has_replaced_them_with_unusable
     tenant.line(ada(&json!({ "passwordHash": "$unknown$1" }))).await;
     tenant.line(ada(&json!({ "hasTotp": false, "suspendFor": ["second_factor"] }))).await;
     assert_eq!(state().await, json!([false, false, "suspended"]));
-    tenant.line(ada(&json!({ "hasTotp": false, "suspendFor": [] }))).await;
-    assert_eq!(state().await, json!([false, false, "active"]));
 }

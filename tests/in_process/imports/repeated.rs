@@ -1,4 +1,4 @@
-//! Repeated imports of one user: the parts that follow the source, and the causes of a suspension.
+//! Repeated imports of one user: the source wins or nothing changes, and the causes of a suspension.
 
 use http::Request;
 use janua_tests::wait;
@@ -21,10 +21,10 @@ impl Move {
         bo
     }
 
-    /// Imports Bo's line with these fields, and returns its result. A dry run must predict it.
+    /// Imports Bo's line with these fields and `overwrite`, and returns its result. A dry run must predict it.
     async fn import(&self, fields: Value) -> Value {
-        let mut planned = self.import_with("dryRun=true", &fields).await;
-        let result = self.import_with("", &fields).await;
+        let mut planned = self.import_with("overwrite=true&dryRun=true", &fields).await;
+        let result = self.import_with("overwrite=true", &fields).await;
         planned["id"] = result["id"].clone();
         assert_eq!(planned, result);
         result
@@ -83,65 +83,101 @@ fn lost_factors() -> [Value; 3] {
     ]
 }
 
+fn codes(result: &Value) -> Vec<&str> {
+    Vec::from_iter(result["errors"].as_array().unwrap().iter().filter_map(|it| it["code"].as_str()))
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_factor_of_the_source_suspends_a_used_account_until_its_release() {
-    for factor in lost_factors().into_iter().chain([json!({ "totpSecret": SECRET })]) {
+async fn without_overwrite_a_line_changes_and_suspends_nothing_that_exists() {
+    let bo = Move::of(json!({})).await;
+    assert!(bo.has_session_by_password().await);
+    bo.import(json!({})).await;
+    assert!(bo.has_session_by_password().await);
+    let before =
+        (bo.user().await, bo.manage("GET", "/audit/head", json!({})).await["sequence"].take());
+    for fields in [
+        json!({ "firstName": "Boris" }),
+        json!({ "passwordHash": OTHER_HASH }),
+        json!({ "email": "boris@example.com" }),
+        json!({ "passwordHash": null, "suspended": true }),
+        json!({ "passwordHash": null, "hasTotp": true }),
+        json!({ "passwordHash": null, "identities": [{ "provider": "github", "subject": "7" }] }),
+    ] {
+        let result = bo.import_with("", &fields).await;
+        assert_eq!(codes(&result), ["differs"], "{fields}");
+        assert_eq!(
+            json!([result["result"], result["signedIn"], result["suspended"]]),
+            json!(["unchanged", true, null])
+        );
+    }
+    bo.import_with("", &json!({ "email": "invalid", "suspended": true })).await;
+    let head = bo.manage("GET", "/audit/head", json!({})).await["sequence"].take();
+    assert_eq!((bo.user().await, head), before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_password_at_the_source_ends_the_session_and_the_factor_of_a_thief() {
+    let bo = Move::of(json!({})).await;
+    let token = log_in(&bo.0, EMAIL).await.json()["data"]["session"]["accessToken"].take();
+    let token = token.as_str().unwrap();
+    let thief = json!({ "totpSecret": SECRET, "passwordHash": null });
+    assert_eq!(
+        bo.import(json!({ "firstName": "Bo", "passwordHash": null })).await["result"],
+        "updated"
+    );
+    assert_eq!(bo.0.get("/users/me", token).await.status, 200, "a name is no credential");
+
+    assert_eq!(bo.import(json!({ "passwordHash": OTHER_HASH })).await["signedIn"], true);
+    assert_eq!(bo.0.get("/users/me", token).await.status, 401);
+    assert_eq!(log_in(&bo.0, EMAIL).await.status, 401);
+    let owner = json!({ "email": EMAIL, "password": "Caf\u{e9}-quiet-rivers-82!" });
+    let login = bo.0.post("/auth/login", owner).await.json();
+    assert_eq!(json!([login["success"], login["data"]["passwordRemoved"]]), json!([true, null]));
+
+    // The reset also ends what the line does not state.
+    bo.import(thief).await;
+    assert_eq!(
+        json!([bo.user().await["hasPassword"], bo.user().await["mfaEnabled"]]),
+        json!([false, true])
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_factor_of_the_source_that_the_account_lacks_suspends_in_each_import() {
+    for factor in lost_factors() {
         let bo = Move::of(json!({})).await;
         bo.join_organization().await;
         assert!(bo.has_session_by_password().await);
         assert!(bo.suspends(factor.clone()).await);
         assert_eq!(log_in(&bo.0, EMAIL).await.status, 403);
-        assert!(bo.suspends(json!({})).await);
         bo.act("reactivate").await;
-        assert!(!bo.suspends(factor).await);
-        assert_eq!(
-            log_in(&bo.0, EMAIL).await.json()["data"]["requiresAction"],
-            json!(["enroll_mfa"])
-        );
+        let login = log_in(&bo.0, EMAIL).await.json();
+        assert_eq!(login["data"]["requiresAction"], json!(["enroll_mfa"]));
+        assert!(bo.suspends(factor).await);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_supplied_secret_lifts_the_suspension_for_good() {
-    for factor in lost_factors() {
-        let bo = Move::of(factor.clone()).await;
-        assert!(!bo.suspends(json!({ "totpSecret": SECRET })).await);
+async fn no_import_reactivates_and_the_report_names_the_account() {
+    for cause in lost_factors()
+        .into_iter()
+        .chain([json!({ "suspended": true }), json!({ "suspendFor": ["approval"] })])
+    {
+        let bo = Move::of(cause.clone()).await;
+        assert!(codes(&bo.import(cause).await).is_empty());
+        let late =
+            bo.import(json!({ "suspended": false, "suspendFor": [], "totpSecret": SECRET })).await;
+        assert_eq!((codes(&late), &late["suspended"]), (vec!["still_suspended"], &json!(true)));
+        bo.act("reactivate").await;
+        assert!(!bo.suspends(json!({ "suspendFor": ["second_factor"] })).await);
         assert_eq!(log_in(&bo.0, EMAIL).await.json()["data"]["requiresMfa"], true);
-        assert_eq!(bo.import(factor).await["result"], "unchanged");
-        assert_eq!(bo.user().await["requiredActions"], json!([]));
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_import_lifts_only_its_own_suspension_when_no_cause_is_left() {
-    let bo = Move::of(json!({ "suspended": true, "suspendFor": ["second_factor"] })).await;
-    assert!(bo.suspends(json!({ "totpSecret": SECRET })).await);
-    assert!(bo.suspends(json!({ "suspended": false, "suspendFor": ["approval"] })).await);
-    assert!(!bo.suspends(json!({ "suspendFor": [] })).await);
-    assert!(bo.suspends(json!({ "suspended": true })).await);
-    bo.act("suspend").await;
-    assert!(bo.suspends(json!({ "suspended": false })).await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_release_covers_no_later_cause_and_no_ban() {
-    let bo = Move::of(json!({})).await;
-    for (fields, acts_again) in [
-        (json!({ "suspendFor": ["review"] }), false),
-        (json!({ "suspendFor": ["review", "approval"] }), false),
-        (json!({ "suspended": true }), true),
-    ] {
-        assert!(bo.suspends(fields.clone()).await);
-        bo.act("reactivate").await;
-        assert_eq!(bo.suspends(fields).await, acts_again);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_allowed_loss_only_demands_a_new_factor() {
     let bo = Move::of(json!({})).await;
-    assert!(bo.has_session_by_password().await);
-    bo.import_with("allowLostFactors=true", &json!({ "totpSecret": SECRET })).await;
+    bo.import_with("overwrite=true&allowLostFactors=true", &json!({ "hasTotp": true })).await;
     assert!(!bo.suspends(json!({})).await);
     assert_eq!(bo.user().await["requiredActions"], json!(["enroll_mfa"]));
 }
@@ -155,24 +191,9 @@ async fn a_taken_address_evades_no_ban() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_password_follows_the_source_until_the_first_login() {
-    let bo = Move::of(json!({ "passwordHash": OTHER_HASH, "firstName": "Bo" })).await;
-    bo.join_organization().await;
-    bo.manage("PATCH", "/users/BO", json!({ "firstName": "Bob" })).await;
-    assert_eq!(bo.import(json!({})).await["result"], "updated");
-    assert!(bo.has_session_by_password().await);
-    assert_eq!(bo.import(json!({ "firstName": "Bo" })).await["errors"], json!([]));
-
-    let late = bo.import(json!({ "passwordHash": OTHER_HASH, "firstName": "Boris" })).await;
-    assert_eq!([&late["result"], &late["errors"][0]["code"]], ["unchanged", "kept"]);
-    assert!(late["errors"].to_string().contains("firstName, passwordHash"), "{late}");
-    assert_eq!(bo.user().await["firstName"], "Bob");
-    assert!(bo.has_session_by_password().await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_change_at_the_source_sends_no_mail() {
-    let bo = Move::of(json!({ "passwordHash": OTHER_HASH })).await;
+    let bo = Move::of(json!({})).await;
+    assert!(bo.has_session_by_password().await);
     for change in [json!({}), json!({ "totpSecret": SECRET }), json!({ "hasTotp": false })] {
         assert_eq!(bo.import(change).await["result"], "updated");
     }
@@ -186,31 +207,20 @@ async fn a_change_at_the_source_sends_no_mail() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_password_follows_a_reset_or_a_change_in_janua() {
-    for (method, path, body) in [
-        ("POST", "/users/BO/reset", json!({})),
-        ("PATCH", "/users/BO", json!({ "password": "Eleven-loud-harbours-93!" })),
-    ] {
-        let bo = Move::of(json!({ "passwordHash": null })).await;
-        bo.manage(method, path, body).await;
-        assert_eq!(bo.import(json!({})).await["errors"][0]["code"], "kept");
-        assert!(!bo.has_session_by_password().await);
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_group_follows_the_source_after_a_login_unless_janua_has_removed_it() {
+async fn a_list_that_is_present_is_complete_and_an_absent_one_changes_nothing() {
     let bo = Move::of(json!({})).await;
     let group = bo.manage("POST", "/groups", json!({ "name": "staff" })).await["id"].take();
-    let with_groups = |ids: Value| json!({ "groupIds": ids, "appMetadata": { "groups": [] } });
-    assert!(bo.has_session_by_password().await);
-    for ids in [json!([group]), json!([]), json!([group])] {
-        assert_eq!(bo.import(with_groups(ids)).await["result"], "updated");
+    let github = json!([{ "provider": "github", "subject": "7" }]);
+    for (fields, result, count) in [
+        (json!({ "groupIds": [group], "identities": github }), "updated", 1),
+        (json!({}), "unchanged", 1),
+        (json!({ "groupIds": [], "identities": [] }), "updated", 0),
+    ] {
+        assert_eq!(bo.import(fields).await["result"], result);
+        let members =
+            bo.manage("GET", "/groups", json!({})).await["groups"][0]["memberCount"].take();
+        assert_eq!([&members, &bo.user().await["identityCount"]], [count; 2]);
     }
-    let membership = format!("/groups/{}/members/BO", group.as_str().unwrap());
-    bo.manage("DELETE", &membership, json!({})).await;
-    let late = bo.import(with_groups(json!([group]))).await;
-    assert_eq!([&late["result"], &late["errors"][0]["code"]], ["unchanged", "kept"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
