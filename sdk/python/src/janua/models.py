@@ -973,8 +973,8 @@ class ImportError(Model):
 
     code: str
     """
-    Error code, as in the error responses of the API, or `kept` for values that stay as they are in Janua,
-    `membership_lost` or `sso_lost`.
+    Error code, as in the error responses of the API, or `differs` for a line that needs `overwrite`,
+    `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
     """
     line: int
     """Line number, starting at 1."""
@@ -995,6 +995,8 @@ class ImportedLine(Model):
     """True if the account has an authenticator app after the line; otherwise absent."""
     result: Literal["created", "updated", "unchanged", "failed"] | str
     """Effect of a line: `created`, `updated`, `unchanged`, or `failed` if not imported."""
+    signed_in: bool | None = Field(None, alias="signedIn")
+    """True if the account had signed in before the line; otherwise absent."""
     suspended: bool | None = None
     """True if the account is suspended after the line; otherwise absent."""
 

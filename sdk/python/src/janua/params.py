@@ -873,7 +873,7 @@ class ExportUsersRequest(TypedDict):
     """Request for a page of users."""
 
     allow_lost_factors: NotRequired[bool]
-    """True if users stay active although they lose a passkey that a rule demands."""
+    """True if users stay active although their passkeys stay behind, because they have not signed in since a reset."""
     cursor: NotRequired[str | None]
     """The `nextCursor` of the previous page."""
     organizations: NotRequired[bool]
@@ -936,6 +936,11 @@ class ImportedPasskey(TypedDict):
     """Name that the user has given to the passkey."""
     public_key: str
     """Public key in the format of COSE, base64url."""
+    rp_id: NotRequired[str | None]
+    """
+    Relying party id for which it was registered. With another one than the tenant's, the passkey is left out, and
+    counts as a lost second factor.
+    """
     user_handle: str
     """User handle that the other server has given to the authenticator, base64url."""
 
@@ -1260,7 +1265,7 @@ class RoleLine(TypedDict):
 class RoleMappingLine(TypedDict):
     """
     The role mapping of an imported organization. It names roles by key, as memberships do, so its custom roles must
-    have come earlier: repeat the organization's line after them.
+    have come earlier: send it in a second line of the organization, after them.
     """
 
     default_role: str
@@ -2240,7 +2245,10 @@ class UploadPictureRequest(TypedDict):
 
 
 class UserLine(TypedDict):
-    """A user to be imported. A line with an unknown field fails. An absent field removes nothing."""
+    """
+    A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
+    present is complete.
+    """
 
     app_metadata: NotRequired[dict[str, Any] | None]
     """Custom data that users cannot change."""
@@ -2265,20 +2273,18 @@ class UserLine(TypedDict):
     former_id: NotRequired[str | int | None]
     """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     group_ids: NotRequired[list[str] | None]
-    """Groups that the user joins. A secret key needs `groups:write` for them."""
-    has_all_identities: NotRequired[bool | None]
-    """True removes the identities of earlier imports that `identities` lacks."""
+    """All groups of the tenant that the user belongs to, except those of a directory."""
     has_password: NotRequired[bool | None]
-    """False removes the password of an earlier import. So does true without a hash, if the line verifies the address."""
+    """With `overwrite`, false removes the password. So does true without a hash, if the line verifies the address."""
     has_totp: NotRequired[bool | None]
     """
-    False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+    With `overwrite`, false removes the authenticator app. True without `totpSecret` suspends a user who has no
     second factor in Janua.
     """
     id: NotRequired[str | int | None]
     """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     identities: NotRequired[list[ImportedIdentity] | None]
-    """Accounts at providers with which the user signs in; at most one for each provider."""
+    """All accounts at providers with which the user signs in; at most one for each provider."""
     last_name: NotRequired[str | None]
     """Family name of the user."""
     ldap_id: NotRequired[str | None]
@@ -2289,13 +2295,11 @@ class UserLine(TypedDict):
     locale: NotRequired[str | None]
     """Language of the user's emails, as a BCP 47 tag such as `pt-BR`."""
     memberships: NotRequired[list[MembershipLine]]
-    """All memberships of the user. An imported membership ends if a later list lacks it."""
+    """All memberships of the user. With `overwrite`, those in other imported organizations end."""
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data that the user can read and change; at most 16 KiB as JSON."""
-    organization_ids: NotRequired[list[str] | None]
-    """Organizations in which the user becomes a `member`. A secret key needs `members:write` for them."""
     passkeys: NotRequired[list[ImportedPasskey] | None]
-    """Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import."""
+    """All passkeys of the user. They work only if they were registered for the tenant's `webauthn.rpId`."""
     password_hash: NotRequired[str | None]
     """
     Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
@@ -2313,8 +2317,8 @@ class UserLine(TypedDict):
     """Steps of the user's next login: `enroll_mfa` and `set_password`."""
     sso_only: NotRequired[bool | None]
     """
-    True if the former system admits the user only by single sign-on. That suspends the user, except a managed member
-    of an organization with `ssoRequired` and without `ssoFallback`.
+    True if the former system admits the user only by single sign-on. That suspends the user, unless the email
+    address is in a verified domain of an organization with `ssoRequired`.
     """
     suspend_for: NotRequired[list[str] | None]
     """
@@ -2322,12 +2326,9 @@ class UserLine(TypedDict):
     reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
     """
     suspend_once: NotRequired[bool | None]
-    """
-    True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
-    suspend a user whom you have reactivated.
-    """
+    """Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`."""
     suspended: NotRequired[bool | None]
-    """True if the former system has banned the user. False lifts the suspension of an earlier import."""
+    """True if the former system has banned the user. No import lifts a suspension."""
     totp_secret: NotRequired[str | None]
     """
     Secret of an authenticator app (RFC 6238): Base32 of at least 80 bits, for SHA-1, 6 digits and 30 seconds.
@@ -2891,6 +2892,11 @@ class ImportQuery(TypedDict):
     """Suspends no user for the loss of a second factor. The password alone then sets up a new one."""
     dry_run: NotRequired[bool]
     """Returns the result of the import, and writes nothing."""
+    overwrite: NotRequired[bool]
+    """
+    Lets each line replace what it states of an existing user, organization, role or permission. An account that has
+    signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+    """
     report: NotRequired[bool]
     """Adds `results`, with one entry for each line. The body then has at most 10,000 lines."""
 
@@ -3194,7 +3200,10 @@ class CreateTenantRequest(TypedDict):
 
 
 class ImportLine(TypedDict):
-    """A user to be imported. A line with an unknown field fails. An absent field removes nothing."""
+    """
+    A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
+    present is complete.
+    """
 
     app_metadata: NotRequired[dict[str, Any] | None]
     """Custom data that users cannot change."""
@@ -3219,20 +3228,18 @@ class ImportLine(TypedDict):
     former_id: NotRequired[str | int | None]
     """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     group_ids: NotRequired[list[str] | None]
-    """Groups that the user joins. A secret key needs `groups:write` for them."""
-    has_all_identities: NotRequired[bool | None]
-    """True removes the identities of earlier imports that `identities` lacks."""
+    """All groups of the tenant that the user belongs to, except those of a directory."""
     has_password: NotRequired[bool | None]
-    """False removes the password of an earlier import. So does true without a hash, if the line verifies the address."""
+    """With `overwrite`, false removes the password. So does true without a hash, if the line verifies the address."""
     has_totp: NotRequired[bool | None]
     """
-    False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+    With `overwrite`, false removes the authenticator app. True without `totpSecret` suspends a user who has no
     second factor in Janua.
     """
     id: NotRequired[str | int | None]
     """Id in the former system. An `id` of the form `usr_…` remains the id of the user. Otherwise `id` is the default of `externalId`, and that of `formerId`, which identifies the user in a later import."""
     identities: NotRequired[list[ImportedIdentity] | None]
-    """Accounts at providers with which the user signs in; at most one for each provider."""
+    """All accounts at providers with which the user signs in; at most one for each provider."""
     last_name: NotRequired[str | None]
     """Family name of the user."""
     ldap_id: NotRequired[str | None]
@@ -3244,10 +3251,8 @@ class ImportLine(TypedDict):
     """Language of the user's emails, as a BCP 47 tag such as `pt-BR`."""
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data that the user can read and change; at most 16 KiB as JSON."""
-    organization_ids: NotRequired[list[str] | None]
-    """Organizations in which the user becomes a `member`. A secret key needs `members:write` for them."""
     passkeys: NotRequired[list[ImportedPasskey] | None]
-    """Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import."""
+    """All passkeys of the user. They work only if they were registered for the tenant's `webauthn.rpId`."""
     password_hash: NotRequired[str | None]
     """
     Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
@@ -3265,8 +3270,8 @@ class ImportLine(TypedDict):
     """Steps of the user's next login: `enroll_mfa` and `set_password`."""
     sso_only: NotRequired[bool | None]
     """
-    True if the former system admits the user only by single sign-on. That suspends the user, except a managed member
-    of an organization with `ssoRequired` and without `ssoFallback`.
+    True if the former system admits the user only by single sign-on. That suspends the user, unless the email
+    address is in a verified domain of an organization with `ssoRequired`.
     """
     suspend_for: NotRequired[list[str] | None]
     """
@@ -3274,12 +3279,9 @@ class ImportLine(TypedDict):
     reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
     """
     suspend_once: NotRequired[bool | None]
-    """
-    True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
-    suspend a user whom you have reactivated.
-    """
+    """Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`."""
     suspended: NotRequired[bool | None]
-    """True if the former system has banned the user. False lifts the suspension of an earlier import."""
+    """True if the former system has banned the user. No import lifts a suspension."""
     totp_secret: NotRequired[str | None]
     """
     Secret of an authenticator app (RFC 6238): Base32 of at least 80 bits, for SHA-1, 6 digits and 30 seconds.
@@ -3331,7 +3333,7 @@ class OrganizationLine(TypedDict):
     domain: NotRequired[str | None]
     """Main domain of the organization; `null` removes it. Setting it does not verify it."""
     domains: NotRequired[list[DomainLine] | None]
-    """All domains of the organization. An imported domain ends if a later list lacks it."""
+    """All domains of the organization. With `overwrite`, the others end."""
     external_id: NotRequired[str | None]
     """Id in the tenant's application, unique in the tenant. Only a server changes it."""
     features: NotRequired[list[str] | None]

@@ -4978,7 +4978,7 @@ export type ExchangedLogIn = LogIn & {
  */
 export type ExportUsersRequest = {
     /**
-     * True if users stay active although they lose a passkey that a rule demands.
+     * True if users stay active although their passkeys stay behind, because they have not signed in since a reset.
      */
     allowLostFactors?: boolean;
     /**
@@ -5665,8 +5665,8 @@ export type ImpersonationRequest = {
  */
 export type ImportError = {
     /**
-     * Error code, as in the error responses of the API, or `kept` for values that stay as they are in Janua,
-     * `membership_lost` or `sso_lost`.
+     * Error code, as in the error responses of the API, or `differs` for a line that needs `overwrite`,
+     * `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
      */
     code: string;
     /**
@@ -5680,7 +5680,8 @@ export type ImportError = {
 };
 
 /**
- * A user to be imported. A line with an unknown field fails. An absent field removes nothing.
+ * A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
+ * present is complete.
  */
 export type ImportLine = {
     /**
@@ -5720,19 +5721,15 @@ export type ImportLine = {
      */
     formerId?: string | null | number;
     /**
-     * Groups that the user joins. A secret key needs `groups:write` for them.
+     * All groups of the tenant that the user belongs to, except those of a directory.
      */
     groupIds?: Array<string> | null;
     /**
-     * True removes the identities of earlier imports that `identities` lacks.
-     */
-    hasAllIdentities?: boolean | null;
-    /**
-     * False removes the password of an earlier import. So does true without a hash, if the line verifies the address.
+     * With `overwrite`, false removes the password. So does true without a hash, if the line verifies the address.
      */
     hasPassword?: boolean | null;
     /**
-     * False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+     * With `overwrite`, false removes the authenticator app. True without `totpSecret` suspends a user who has no
      * second factor in Janua.
      */
     hasTotp?: boolean | null;
@@ -5741,7 +5738,7 @@ export type ImportLine = {
      */
     id?: string | null | number;
     /**
-     * Accounts at providers with which the user signs in; at most one for each provider.
+     * All accounts at providers with which the user signs in; at most one for each provider.
      */
     identities?: Array<ImportedIdentity> | null;
     /**
@@ -5764,11 +5761,7 @@ export type ImportLine = {
         [key: string]: unknown;
     } | null;
     /**
-     * Organizations in which the user becomes a `member`. A secret key needs `members:write` for them.
-     */
-    organizationIds?: Array<string> | null;
-    /**
-     * Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import.
+     * All passkeys of the user. They work only if they were registered for the tenant's `webauthn.rpId`.
      */
     passkeys?: Array<ImportedPasskey> | null;
     /**
@@ -5795,8 +5788,8 @@ export type ImportLine = {
      */
     requiredActions?: Array<string> | null;
     /**
-     * True if the former system admits the user only by single sign-on. That suspends the user, except a managed member
-     * of an organization with `ssoRequired` and without `ssoFallback`.
+     * True if the former system admits the user only by single sign-on. That suspends the user, unless the email
+     * address is in a verified domain of an organization with `ssoRequired`.
      */
     ssoOnly?: boolean | null;
     /**
@@ -5805,12 +5798,11 @@ export type ImportLine = {
      */
     suspendFor?: Array<string> | null;
     /**
-     * True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
-     * suspend a user whom you have reactivated.
+     * Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`.
      */
     suspendOnce?: boolean | null;
     /**
-     * True if the former system has banned the user. False lifts the suspension of an earlier import.
+     * True if the former system has banned the user. No import lifts a suspension.
      */
     suspended?: boolean | null;
     /**
@@ -5887,6 +5879,10 @@ export type ImportedLine = {
      */
     result: 'created' | 'updated' | 'unchanged' | 'failed';
     /**
+     * True if the account had signed in before the line; otherwise absent.
+     */
+    signedIn?: boolean;
+    /**
      * True if the account is suspended after the line; otherwise absent.
      */
     suspended?: boolean;
@@ -5912,6 +5908,11 @@ export type ImportedPasskey = {
      * Public key in the format of COSE, base64url.
      */
     publicKey: string;
+    /**
+     * Relying party id for which it was registered. With another one than the tenant's, the passkey is left out, and
+     * counts as a lost second factor.
+     */
+    rpId?: string | null;
     /**
      * User handle that the other server has given to the authenticator, base64url.
      */
@@ -7589,7 +7590,7 @@ export type OrganizationLine = {
      */
     domain?: string | null;
     /**
-     * All domains of the organization. An imported domain ends if a later list lacks it.
+     * All domains of the organization. With `overwrite`, the others end.
      */
     domains?: Array<DomainLine> | null;
     /**
@@ -8699,7 +8700,7 @@ export type RoleMapping = {
 
 /**
  * The role mapping of an imported organization. It names roles by key, as memberships do, so its custom roles must
- * have come earlier: repeat the organization's line after them.
+ * have come earlier: send it in a second line of the organization, after them.
  */
 export type RoleMappingLine = {
     /**
@@ -11967,7 +11968,8 @@ export type UserGroups = PageInfo & {
 };
 
 /**
- * A user to be imported. A line with an unknown field fails. An absent field removes nothing.
+ * A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
+ * present is complete.
  */
 export type UserLine = {
     /**
@@ -12007,19 +12009,15 @@ export type UserLine = {
      */
     formerId?: string | null | number;
     /**
-     * Groups that the user joins. A secret key needs `groups:write` for them.
+     * All groups of the tenant that the user belongs to, except those of a directory.
      */
     groupIds?: Array<string> | null;
     /**
-     * True removes the identities of earlier imports that `identities` lacks.
-     */
-    hasAllIdentities?: boolean | null;
-    /**
-     * False removes the password of an earlier import. So does true without a hash, if the line verifies the address.
+     * With `overwrite`, false removes the password. So does true without a hash, if the line verifies the address.
      */
     hasPassword?: boolean | null;
     /**
-     * False removes the authenticator app of an earlier import. True without `totpSecret` suspends a user who has no
+     * With `overwrite`, false removes the authenticator app. True without `totpSecret` suspends a user who has no
      * second factor in Janua.
      */
     hasTotp?: boolean | null;
@@ -12028,7 +12026,7 @@ export type UserLine = {
      */
     id?: string | null | number;
     /**
-     * Accounts at providers with which the user signs in; at most one for each provider.
+     * All accounts at providers with which the user signs in; at most one for each provider.
      */
     identities?: Array<ImportedIdentity> | null;
     /**
@@ -12045,7 +12043,7 @@ export type UserLine = {
      */
     locale?: string | null;
     /**
-     * All memberships of the user. An imported membership ends if a later list lacks it.
+     * All memberships of the user. With `overwrite`, those in other imported organizations end.
      */
     memberships?: Array<MembershipLine>;
     /**
@@ -12055,11 +12053,7 @@ export type UserLine = {
         [key: string]: unknown;
     } | null;
     /**
-     * Organizations in which the user becomes a `member`. A secret key needs `members:write` for them.
-     */
-    organizationIds?: Array<string> | null;
-    /**
-     * Passkeys that were registered for the tenant's `webauthn.rpId`. They replace those of an earlier import.
+     * All passkeys of the user. They work only if they were registered for the tenant's `webauthn.rpId`.
      */
     passkeys?: Array<ImportedPasskey> | null;
     /**
@@ -12086,8 +12080,8 @@ export type UserLine = {
      */
     requiredActions?: Array<string> | null;
     /**
-     * True if the former system admits the user only by single sign-on. That suspends the user, except a managed member
-     * of an organization with `ssoRequired` and without `ssoFallback`.
+     * True if the former system admits the user only by single sign-on. That suspends the user, unless the email
+     * address is in a verified domain of an organization with `ssoRequired`.
      */
     ssoOnly?: boolean | null;
     /**
@@ -12096,12 +12090,11 @@ export type UserLine = {
      */
     suspendFor?: Array<string> | null;
     /**
-     * True if `suspended` is a precaution, as for a lost second factor. A repeated import then does not
-     * suspend a user whom you have reactivated.
+     * Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`.
      */
     suspendOnce?: boolean | null;
     /**
-     * True if the former system has banned the user. False lifts the suspension of an earlier import.
+     * True if the former system has banned the user. No import lifts a suspension.
      */
     suspended?: boolean | null;
     /**
@@ -19403,6 +19396,11 @@ export type PostTenantImportData = {
          */
         dryRun?: boolean;
         /**
+         * Lets each line replace what it states of an existing user, organization, role or permission. An account that has
+         * signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+         */
+        overwrite?: boolean;
+        /**
          * Adds `results`, with one entry for each line. The body then has at most 10,000 lines.
          */
         report?: boolean;
@@ -20162,6 +20160,11 @@ export type PostUsersImportData = {
          * Returns the result of the import, and writes nothing.
          */
         dryRun?: boolean;
+        /**
+         * Lets each line replace what it states of an existing user, organization, role or permission. An account that has
+         * signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+         */
+        overwrite?: boolean;
         /**
          * Adds `results`, with one entry for each line. The body then has at most 10,000 lines.
          */
