@@ -208,19 +208,18 @@ async fn exported_users_sign_in_to_another_server_with_password_and_app() {
 }
 
 #[tokio::test]
-async fn an_exported_user_is_suspended_if_a_rule_demands_the_lost_passkey() {
+async fn a_passkey_that_a_reset_has_kept_stays_behind_and_suspends_its_user() {
     let node = Node::start().await;
-    node.register("alice").await.session.register_passkey().await;
-    for (mfa, command, expected) in [
-        ("optional", "users export", json!([false, null, null])),
-        ("required", "users export", json!([true, true, ["enroll_mfa"]])),
-        ("required", "users export --allow-lost-factors", json!([false, null, ["enroll_mfa"]])),
-    ] {
-        node.configure(json!({ "login": { "mfa": mfa } })).await;
+    let alice = node.register("alice").await;
+    alice.session.register_passkey().await;
+    let export = async |command: &str| {
         let line: Value = serde_json::from_str(&run(&node, command).await).unwrap();
-        assert_eq!(
-            json!([line["suspended"], line["suspendOnce"], line["requiredActions"]]),
-            expected
-        );
-    }
+        json!([line["passkeys"].is_array(), line["suspendFor"]])
+    };
+    assert_eq!(export("users export").await, json!([true, null]));
+    // The first login by mail resets the unverified account.
+    let link = node.magic_link(&alice.email).await;
+    node.api.post("/auth/magic-link/verify", link).await.expect_ok(200);
+    assert_eq!(export("users export").await, json!([false, ["second_factor"]]));
+    assert_eq!(export("users export --allow-lost-factors").await, json!([false, null]));
 }

@@ -7,12 +7,13 @@ use std::path::PathBuf;
 
 use janua_state::identity::groups::is_reserved_name;
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::error::Error;
 use crate::input::{FileError, Input, read_file};
 use crate::lines::ExportedLine;
-use crate::user::ExportedUser;
+use crate::product::{PresentOrganizations, valid_name};
+use crate::user::{Code, ExportedUser, Problem};
 
 const MAX_GROUP_NAME_BYTES: usize = 1024;
 
@@ -92,6 +93,23 @@ pub struct ExportedOrganization {
     pub id: String,
     pub name: String,
     pub slug: String,
+}
+
+impl ExportedOrganization {
+    /// Returns its line. A limited key can choose any external id, so a taken one must not fail the line.
+    pub fn line(&self, present: &PresentOrganizations) -> ExportedLine {
+        let Self { id, name, slug } = self;
+        let mut problems = Vec::new();
+        let name = valid_name(Some(name), id, &mut problems);
+        let mut line =
+            json!({ "type": "organization", "formerId": id, "name": name, "slug": slug });
+        if present.is_external_id_taken(id) {
+            line["externalId"] = Value::Null;
+            problems
+                .push(Problem::new(Code::FieldLost, "externalId: belongs to another organization"));
+        }
+        ExportedLine::new(&line, problems)
+    }
 }
 
 /// The translated configuration of an export.

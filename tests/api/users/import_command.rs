@@ -361,8 +361,8 @@ async fn a_realm_keeps_what_fits_and_names_the_rest() {
     let membership = format!("/groups/{group}/members/{ada}");
     answer(node.server(Method::DELETE, &membership)).await.expect_ok(200);
     node.configure(json!({ "usernames": { "emailOptional": true } })).await;
-    let result = import_content(&node, "keycloak", &realm).await;
-    assert_eq!([&result["created"], &result["passwords"], &result["unchanged"]], [1, 1, 3]);
+    let again = import(&node, "keycloak", &node.directory().join("export")).run().await.json();
+    assert_eq!([&again["created"], &again["passwords"], &again["unchanged"]], [1, 1, 3]);
     assert_eq!(get(&node, "/groups").await["groups"][0]["memberCount"], 0);
 }
 

@@ -384,7 +384,7 @@ async fn a_failed_domain_of_workos_stays_unverified_and_roles_of_a_directory_are
     let domains = json!([{ "domain": "acme.example", "state": "failed" }]);
     source.list("/organizations")[0]["domains"] = domains.clone();
     let connection = json!({ "id": "conn_2", "state": "validating", "organization_id": "org_acme", "domains": domains });
-    source.list("/connections").push(connection);
+    source.state["/connections"] = json!([connection]);
     source.list("/user_management/organization_memberships")[0]["directory_managed"] = true.into();
     let summary = run(source.import().await, &node).await;
     assert!(summary["notImported"].to_string().contains("Map its groups"), "{summary}");

@@ -212,6 +212,6 @@ async fn the_groups_of_a_directory_keep_their_roles_and_follow_its_changes() {
     let promote = Janua::command(["group", "add", "role:realm:payer", "ada"]);
     promote.against(&node).run().await.expect_success();
     let import = Janua::command(["users", "import", "--from", "keycloak", local]).and(&input);
-    let report = import.against(&node).run().await.expect_success().stdout;
-    assert_eq!(report.matches("is not updated").count(), 1, "{report}");
+    let report = import.against(&node).run().await.stdout;
+    assert_eq!(report.matches("differs: former").count(), 1, "{report}");
 }

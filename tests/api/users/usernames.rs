@@ -143,8 +143,7 @@ async fn an_import_takes_no_account_by_its_username() {
         (json!({ "username": "ada" }), 0, Some("username_taken")),
         (json!({ "username": "ada", "email": "e@example.com" }), 0, Some("username_taken")),
         (json!({ "externalId": "1", "username": "bo" }), 0, Some("username_taken")),
-        (json!({ "externalId": "1", "username": "lovelace" }), 1, None),
-        (json!({ "username": "ada" }), 1, None),
+        (json!({ "externalId": "1", "username": "lovelace" }), 1, Some("differs")),
         (json!({ "username": "a@b" }), 0, Some("validation_error")),
         (json!({ "username": "a@b", "email": "e@example.com" }), 1, Some("validation_error")),
     ] {

@@ -313,7 +313,7 @@ fn add_field(line: &mut Value, name: &str, value: Value, problems: &mut Vec<Prob
 }
 
 /// Shortens a name and removes its control characters. Without a usable name, the id takes its place.
-pub fn valid_name(name: Option<&str>, id: &str, problems: &mut Vec<Problem>) -> String {
+pub(crate) fn valid_name(name: Option<&str>, id: &str, problems: &mut Vec<Problem>) -> String {
     let plain = |text: &str| {
         String::from_iter(text.chars().filter(|it| !it.is_control()).take(MAX_NAME_LENGTH))
     };

@@ -29,7 +29,7 @@ impl PresentOrganizations {
     }
 
     /// True if another organization has this former id as its external id.
-    pub fn is_external_id_taken(&self, id: &str) -> bool {
+    pub(crate) fn is_external_id_taken(&self, id: &str) -> bool {
         self.holders.get(id).is_some_and(|holder| holder != id)
     }
 

@@ -96,7 +96,12 @@ impl<'a> Batches<'a> {
     /// Adds a line. It may wait for [`Self::flush`].
     pub async fn push(&mut self, line: ExportedLine) -> Result<(), Failure> {
         let names = match &line.subject {
-            Subject::User(user) if self.path == TENANT_IMPORT => names_of(user),
+            // A report about users alone keeps the order of its files.
+            Subject::User(user)
+                if self.path == TENANT_IMPORT && !self.summary.counts_only_users =>
+            {
+                names_of(user)
+            }
             _ => {
                 self.close_window().await?;
                 return self.add_to_batch(line).await;

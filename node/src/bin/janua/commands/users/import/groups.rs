@@ -34,7 +34,7 @@ pub async fn import<'a>(
         add_renamed(&mut present, upload).await?;
     }
     let existing = HashSet::<_>::from_iter(present.keys().cloned());
-    for name in roles_first(groups) {
+    for (name, given) in roles_first(groups) {
         let impossible = |reason| Target::Impossible(format!("The group {name} {reason}"));
         let target = match present.get(&name.to_lowercase()) {
             Some(group) if group.name != name => {
@@ -47,8 +47,7 @@ pub async fn import<'a>(
             }
             None if upload.is_dry_run => Target::Planned,
             None => {
-                let member_of =
-                    Vec::from_iter(groups[name].iter().filter_map(|it| id_of(&targets, it)));
+                let member_of = Vec::from_iter(given.iter().filter_map(|it| id_of(&targets, it)));
                 let body = json!({ "name": name, "memberOf": member_of });
                 let Resource { id } =
                     upload.send(Method::POST, "/groups", |request| request.json(&body)).await?;
@@ -68,20 +67,21 @@ pub async fn import<'a>(
 /// Orders the groups so that each follows those in its `memberOf`.
 ///
 /// A group is then complete when it is created, so an interrupted import leaves none that would need `--overwrite`.
-fn roles_first(groups: &BTreeMap<String, BTreeSet<String>>) -> Vec<&str> {
-    let mut waiting = BTreeSet::from_iter(groups.keys().map(String::as_str));
+fn roles_first(groups: &BTreeMap<String, BTreeSet<String>>) -> Vec<(&str, &BTreeSet<String>)> {
+    let mut waiting =
+        BTreeMap::from_iter(groups.iter().map(|(name, given)| (name.as_str(), given)));
     let mut ordered = Vec::new();
     loop {
-        let is_ready = |name: &&str| groups[*name].iter().all(|it| !waiting.contains(it.as_str()));
-        let ready = Vec::from_iter(waiting.iter().copied().filter(is_ready));
+        let is_ready =
+            |given: &BTreeSet<String>| given.iter().all(|it| !waiting.contains_key(it.as_str()));
+        let (ready, rest): (BTreeMap<_, _>, _) =
+            waiting.clone().into_iter().partition(|(_, given)| is_ready(given));
         if ready.is_empty() {
-            ordered.extend(waiting);
+            ordered.extend(rest);
             return ordered;
         }
-        for name in &ready {
-            waiting.remove(name);
-        }
         ordered.extend(ready);
+        waiting = rest;
     }
 }
 

@@ -1,12 +1,9 @@
-//! The organizations of the tenant, and the lines for those of Keycloak.
+//! The organizations that the tenant has before an import.
 
 use janua_base::ids::OrganizationId;
-use janua_importers::export::ExportedOrganization;
-use janua_importers::lines::ExportedLine;
-use janua_importers::product::{PresentOrganizations, valid_name};
-use janua_importers::user::{Code, Problem};
+use janua_importers::product::PresentOrganizations;
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::replies::CurrentTenant;
 use super::upload::Upload;
@@ -30,17 +27,4 @@ pub async fn present(
             return Ok(present);
         }
     }
-}
-
-/// Returns the line of an organization. A limited key can choose any external id, so a taken one must not fail the line.
-pub fn line(organization: &ExportedOrganization, present: &PresentOrganizations) -> ExportedLine {
-    let ExportedOrganization { id, name, slug } = organization;
-    let mut problems = Vec::new();
-    let name = valid_name(Some(name), id, &mut problems);
-    let mut line = json!({ "type": "organization", "formerId": id, "name": name, "slug": slug });
-    if present.is_external_id_taken(id) {
-        line["externalId"] = Value::Null;
-        problems.push(Problem::new(Code::FieldLost, "externalId: belongs to another organization"));
-    }
-    ExportedLine::new(&line, problems)
 }

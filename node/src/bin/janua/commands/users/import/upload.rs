@@ -87,9 +87,7 @@ impl Upload {
         let mut lines = std::mem::take(&mut export.tenant.lines);
         if !export.tenant.organizations.is_empty() {
             let present = organizations::present(self, tenant).await?;
-            lines.extend(
-                export.tenant.organizations.iter().map(|it| organizations::line(it, &present)),
-            );
+            lines.extend(export.tenant.organizations.iter().map(|it| it.line(&present)));
         }
         let path = if lines.is_empty() && product.is_none() { USER_IMPORT } else { TENANT_IMPORT };
         let mut batches = Batches::new(self, path, export.total + lines.len() as u64, summary);
