@@ -1,6 +1,6 @@
 //! Auth0: the bulk export of users, and the export of password hashes that its support provides.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
 use serde_json::Value;
@@ -9,8 +9,8 @@ use crate::error::Error;
 use crate::export::{Sink, Source, TenantData};
 use crate::input::{FileError, Input, Item, read_file, read_json};
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, has_elements,
-    text,
+    Code, ExportedIdentity, ExportedUser, ImportLine, ProfileField, elements, embedded_json, flag,
+    has_elements, text,
 };
 
 /// The strategies of enterprise connections. Each is also the start of a user's id.
@@ -27,6 +27,17 @@ pub(crate) const ENTERPRISE_STRATEGIES: [&str; 12] = [
     "samlp",
     "sharepoint",
     "waad",
+];
+
+/// The fields of the profile.
+const PROFILE_FIELDS: [(&str, ProfileField); 7] = [
+    ("email", ProfileField::Email),
+    ("username", ProfileField::Username),
+    ("given_name", ProfileField::Names),
+    ("phone_number", ProfileField::PhoneNumber),
+    ("picture", ProfileField::Avatar),
+    ("user_metadata", ProfileField::Metadata),
+    ("app_metadata", ProfileField::AppMetadata),
 ];
 
 /// The fields of a user that the import carries, and those that are harmless to lose.
@@ -80,6 +91,7 @@ pub struct Auth0 {
 struct ShownFields {
     has_multifactor: bool,
     has_blocked: bool,
+    profile: BTreeSet<ProfileField>,
 }
 
 impl Auth0 {
@@ -176,6 +188,7 @@ impl Source for Auth0 {
             let record = with_api_names(record);
             let user = self.user(id, &record);
             shown.has_multifactor |= record.get("multifactor").is_some();
+            shown.profile.extend(ProfileField::present_in(&record, &PROFILE_FIELDS));
             shown.has_blocked |= !user.line.suspended.is_null();
             sink(ExportedUser { file, ..user });
             Ok(())
@@ -205,8 +218,9 @@ impl Source for Auth0 {
 
     /// Auth0 omits a requested field for the users who have no value.
     fn complete(&self, user: &mut ExportedUser) {
-        let shows_factors = self.files.get(user.file).is_some_and(|it| it.has_multifactor);
-        if shows_factors && !user.has_lost_all_factors() {
+        let Some(shown) = self.files.get(user.file) else { return };
+        user.shown_fields = shown.profile.iter().copied().collect();
+        if shown.has_multifactor && !user.has_lost_all_factors() {
             user.line.has_totp = Some(false);
         }
     }

@@ -7,7 +7,15 @@ use serde_json::Value;
 use crate::export::{Sink, Source, TenantData};
 use crate::firebase::HashConfig;
 use crate::input::{FileError, Input, read_csv};
-use crate::user::{Code, ExportedUser, ImportLine, flag, text, time};
+use crate::user::{Code, ExportedUser, ImportLine, ProfileField, flag, text, time};
+
+/// The columns of the profile.
+const PROFILE_FIELDS: [(&str, ProfileField); 4] = [
+    ("primary_email_address", ProfileField::Email),
+    ("username", ProfileField::Username),
+    ("first_name", ProfileField::Names),
+    ("primary_phone_number", ProfileField::PhoneNumber),
+];
 
 /// The columns that the import carries, or reports for each user.
 const KNOWN_FIELDS: [&str; 14] = [
@@ -81,6 +89,7 @@ fn user(row: &Value) -> ExportedUser {
         suspended: flag(&row["banned"]),
         ..ImportLine::default()
     });
+    user.shown_fields = ProfileField::present_in(row, &PROFILE_FIELDS);
     user.note_unread(row, &KNOWN_FIELDS);
     let primaries = [text(&row["primary_email_address"]), text(&row["primary_phone_number"])];
     user.unread

@@ -10,8 +10,8 @@ use crate::export::{Sink, Source, TenantData};
 use crate::firebase_csv;
 use crate::input::{FileError, Input, Item, next_visible_byte, read_file, read_json};
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, has_elements,
-    text, time,
+    Code, ExportedIdentity, ExportedUser, ImportLine, ProfileField, elements, embedded_json, flag,
+    has_elements, text, time,
 };
 
 /// The word `REDACTED` in Base64. An export has it if its author may not read hashes.
@@ -116,6 +116,12 @@ impl Firebase {
             app_metadata: embedded_json(&record["customAttributes"]),
             ..ImportLine::default()
         });
+        user.shown_fields = vec![
+            ProfileField::Names,
+            ProfileField::PhoneNumber,
+            ProfileField::Avatar,
+            ProfileField::AppMetadata,
+        ];
         user.note_unread(record, &KNOWN_FIELDS);
         user.shows_identities = true;
         user.set_full_name(text(&record["displayName"]));
@@ -150,7 +156,9 @@ impl Firebase {
     fn read_csv(&self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
         firebase_csv::read(input, |record, is_unambiguous| {
             let mut user = self.user(&record)?;
+            // The CSV file shows neither second factors nor custom claims.
             user.line.has_totp = None;
+            user.shown_fields.retain(|field| *field != ProfileField::AppMetadata);
             if !is_unambiguous {
                 let message =
                     "The row has a comma, quote or line break that moves its cells; export as JSON";

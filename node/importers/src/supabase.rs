@@ -10,7 +10,8 @@ use crate::export::{Sink, Source, TenantData};
 use crate::input::{FileError, Input, peek_line, read_csv};
 use crate::pg_dump;
 use crate::user::{
-    Code, DELETED, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, text,
+    Code, DELETED, ExportedIdentity, ExportedUser, ImportLine, ProfileField, elements,
+    embedded_json, text,
 };
 
 const USERS: &str = "auth.users";
@@ -19,6 +20,15 @@ const FACTORS: &str = "auth.mfa_factors";
 
 /// Providers that stand for Supabase's own login methods.
 const OWN_PROVIDERS: [&str; 3] = ["email", "phone", "anonymous"];
+
+/// The columns of the profile.
+const PROFILE_FIELDS: [(&str, ProfileField); 5] = [
+    ("phone", ProfileField::PhoneNumber),
+    ("raw_user_meta_data", ProfileField::Names),
+    ("raw_user_meta_data", ProfileField::Avatar),
+    ("raw_user_meta_data", ProfileField::Metadata),
+    ("raw_app_meta_data", ProfileField::AppMetadata),
+];
 
 /// The fields of a user that the import carries, and those that are harmless to lose.
 const KNOWN_FIELDS: [&str; 31] = [
@@ -148,6 +158,7 @@ impl Supabase {
                 .map_or(is_set("banned_until").into(), |end| self.is_banned(end)),
             ..ImportLine::default()
         });
+        user.shown_fields = ProfileField::present_in(row, &PROFILE_FIELDS);
         user.note_unread(row, &KNOWN_FIELDS);
         // Every user has this role, unless the application has given them another.
         user.unread.retain(|name| name != "role" || row[name] != "authenticated");

@@ -32,6 +32,8 @@ pub struct ExportedUser {
     pub identities: Vec<ExportedIdentity>,
     /// True if the export would show each account at a provider.
     pub shows_identities: bool,
+    /// The fields of the profile whose value the export would show. With `--overwrite`, an empty one is removed.
+    pub shown_fields: Vec<ProfileField>,
     /// Name by which other parts of the export refer to the user, besides the id.
     pub username: Option<String>,
     /// Names of the user's groups.
@@ -46,6 +48,26 @@ pub struct ExportedUser {
     /// The fields of the source that have a value, and that nothing reads. The export counts them.
     #[serde(skip)]
     pub unread: Vec<String>,
+}
+
+/// A value of a user that the source can remove.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum ProfileField {
+    Email,
+    Username,
+    Names,
+    PhoneNumber,
+    Avatar,
+    Locale,
+    Metadata,
+    AppMetadata,
+}
+
+impl ProfileField {
+    /// Returns the fields whose key a record has, also without a value.
+    pub(crate) fn present_in(record: &Value, keys: &[(&str, Self)]) -> Vec<Self> {
+        keys.iter().filter(|(key, _)| record.get(key).is_some()).map(|(_, field)| *field).collect()
+    }
 }
 
 /// A line of `POST /users/import`. The node validates its values.
@@ -104,6 +126,8 @@ pub struct ImportLine {
 pub struct Membership {
     pub organization: String,
     pub roles: Vec<String>,
+    /// Empty, because each source grants permissions only through roles.
+    pub permissions: Vec<String>,
     pub joined_at: Option<String>,
 }
 
@@ -124,18 +148,51 @@ impl ImportLine {
             || !self.suspend_for.is_empty()
     }
 
-    /// The line for a rejected user. It fails, but `--overwrite` still suspends the account, and ends its memberships.
+    /// Gives each of these fields the empty value, if it has none. An absent field would keep the value of an earlier
+    /// import, such as a role in `appMetadata` that the source has taken away.
+    pub fn state_empty_values(&mut self, fields: &[ProfileField]) {
+        let empty_text = |text: &mut Option<String>| *text = Some(text.take().unwrap_or_default());
+        let empty_object = |value: &mut Value| {
+            if value.is_null() {
+                *value = serde_json::json!({});
+            }
+        };
+        for field in fields {
+            match field {
+                ProfileField::Email => empty_text(&mut self.email),
+                ProfileField::Username => empty_text(&mut self.username),
+                ProfileField::Names => {
+                    empty_text(&mut self.first_name);
+                    empty_text(&mut self.last_name);
+                }
+                ProfileField::PhoneNumber => empty_text(&mut self.phone_number),
+                ProfileField::Avatar => empty_text(&mut self.avatar),
+                ProfileField::Locale => empty_text(&mut self.locale),
+                ProfileField::Metadata => empty_object(&mut self.metadata),
+                ProfileField::AppMetadata => empty_object(&mut self.app_metadata),
+            }
+        }
+    }
+
+    /// The line for a rejected user. It fails, but `--overwrite` still suspends the account, and ends its memberships
+    /// and a password that the source has replaced.
     pub fn restrictions(&self) -> Option<Value> {
         let mut line = serde_json::json!({
             "externalId": self.external_id,
             "suspended": self.suspended,
             "suspendFor": self.suspend_for,
+            "passwordHash": self.password_hash,
+            "hasPassword": self.has_password,
+            "passwordMigration": self.password_migration,
             "totpSecret": self.totp_secret,
             "ssoOnly": self.sso_only,
             "memberships": self.memberships,
         });
         line.as_object_mut()?.retain(|_, value| !value.is_null());
-        (self.may_suspend() || self.memberships.is_some()).then_some(line)
+        let states_password = self.password_hash.is_some()
+            || self.has_password.is_some()
+            || self.password_migration.is_some();
+        (self.may_suspend() || states_password || self.memberships.is_some()).then_some(line)
     }
 }
 

@@ -379,3 +379,20 @@ async fn newer_exports_of_auth0_and_firebase_are_read() {
     let done = import(&node, "firebase", &file).and("--expect-users=1").and(ALLOW).run().await;
     assert_eq!(codes(&result(&done)), ["identity_lost", "identity_lost"]);
 }
+
+#[tokio::test]
+async fn a_value_that_the_source_has_removed_ends_with_overwrite() {
+    let node = Node::start().await;
+    let export = |fields: Value| {
+        let mut user = json!({ "localId": "1", "email": "ada@example.com" });
+        user.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+        json!({ "users": [user] }).to_string()
+    };
+    let claims = json!({ "customAttributes": r#"{"admin":true}"#, "phoneNumber": "+14155550123" });
+    import_content(&node, "firebase", export(claims)).await;
+    assert_eq!(user(&node, "ada").await["appMetadata"]["admin"], true);
+
+    assert_eq!(import_content(&node, "firebase", export(json!({}))).await["updated"], 1);
+    let ada = user(&node, "ada").await;
+    assert!(ada["appMetadata"]["admin"].is_null() && ada["phoneNumber"].is_null(), "{ada}");
+}

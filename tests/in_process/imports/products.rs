@@ -126,7 +126,8 @@ async fn a_refused_value_does_not_fall_back_to_a_wider_default() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_line_completes_a_role_mapping_and_only_overwrite_changes_one() {
-    let tenant = Tenant::with_product().await;
+    let tenant = Tenant(TestServer::new().await);
+    assert_eq!(tenant.import(&product()[..4]).await, ["created"; 4]);
     let line = |default_role: &str, role: &str| {
         acme(&json!({ "roleMapping": { "defaultRole": default_role, "groups": { "IT": role } } }))
     };
@@ -340,4 +341,20 @@ async fn a_password_and_an_app_end_if_the_source_has_replaced_them_with_unusable
     tenant.line(ada(&json!({ "passwordHash": "$unknown$1" }))).await;
     tenant.line(ada(&json!({ "hasTotp": false, "suspendFor": ["second_factor"] }))).await;
     assert_eq!(state().await, json!([false, false, "suspended"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_first_role_mapping_needs_overwrite_once_the_organization_has_members() {
+    let tenant = Tenant::with_product().await;
+    let mapping = json!({ "defaultRole": "viewer", "groups": { "IT": "auditor" } });
+    let line = acme(&json!({ "roleMapping": mapping }));
+    assert_eq!(tenant.import_with("", &[line]).await, ["unchanged differs"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn roles_that_are_no_list_make_a_member_a_viewer() {
+    let tenant = Tenant::with_product().await;
+    let line = ada(&json!({ "memberships": [{ "organization": "acme", "roles": "viewer" }] }));
+    assert_eq!(tenant.line(line).await, "updated validation_error");
+    assert_eq!(tenant.role_of_ada().await, "viewer");
 }

@@ -235,3 +235,64 @@ async fn an_invalid_line_fails_and_still_suspends() {
         assert_eq!(bo.user().await["status"], "suspended");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failed_line_ends_a_replaced_password_and_sets_none() {
+    for email in ["cy@example.com", "a%x@example.com"] {
+        let bo = Move::of(json!({})).await;
+        bo.0.register("cy@example.com").await;
+        assert_eq!(bo.import(json!({ "email": email })).await["result"], "failed");
+        assert!(bo.has_session_by_password().await, "the same hash ends nothing");
+
+        let replaced = json!({ "email": email, "passwordHash": OTHER_HASH });
+        assert_eq!(bo.import_with("", &replaced).await["result"], "failed");
+        assert_eq!(bo.user().await["sessionCount"], 1, "only overwrite changes an account");
+        assert_eq!(bo.import(replaced).await["result"], "failed");
+        assert_eq!(bo.user().await["sessionCount"], 0);
+        assert!(!bo.has_session_by_password().await);
+        let other = json!({ "email": EMAIL, "password": "Caf\u{e9}-quiet-rivers-82!" });
+        assert_eq!(bo.0.post("/auth/login", other).await.status, 401);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_empty_text_removes_a_value_and_null_keeps_it() {
+    let values = json!({ "firstName": "Bo", "username": "bobo", "phoneNumber": "+14155550123" });
+    let bo = Move::of(values.clone()).await;
+    for (empty, result) in [(Value::Null, "unchanged"), (json!(""), "updated")] {
+        let fields = json!({ "firstName": empty, "username": empty, "phoneNumber": empty });
+        assert_eq!(bo.import(fields).await["result"], result);
+        let user = bo.user().await;
+        for (name, value) in values.as_object().unwrap() {
+            assert_eq!(user[name], if empty.is_null() { value.clone() } else { Value::Null });
+        }
+    }
+
+    let without_email = json!({ "email": "", "username": "bobo" });
+    assert_eq!(bo.import(without_email.clone()).await["result"], "failed");
+    let settings = json!({ "settings": { "usernames": { "emailOptional": true } } });
+    bo.manage("PATCH", "/tenant", settings).await;
+    assert_eq!(bo.import(without_email).await["result"], "updated");
+    assert_eq!(bo.user().await["email"], Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invalid_value_does_not_keep_the_access_of_an_earlier_import() {
+    let github = json!({ "provider": "github", "subject": "7" });
+    let google = json!({ "provider": "google", "subject": "8" });
+    let bo = Move::of(json!({ "identities": [github, google], "appMetadata": { "admin": true } }));
+    let bo = bo.await;
+    let fields = json!({ "identities": [{ "provider": "?" }, google], "appMetadata": "none" });
+    assert_eq!(codes(&bo.import(fields).await), ["validation_error"; 2]);
+    let user = bo.user().await;
+    assert_eq!([&user["identityCount"], &user["appMetadata"]["admin"]], [&json!(1), &Value::Null]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_user_who_is_reset_and_then_deleted_stays_deleted() {
+    let bo = Move::of(json!({})).await;
+    assert!(bo.has_session_by_password().await);
+    bo.act("reset").await;
+    bo.manage("DELETE", "/users/BO", json!({})).await;
+    assert_eq!(codes(&bo.import_with("", &json!({})).await), ["resource_not_found"]);
+}

@@ -231,9 +231,18 @@ fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
         line["passwordMigration"] = user.password_migration.into();
         // Such an export is repeated until a switch, so it also states what the user has removed.
         line["hasTotp"] = totp_secret.is_some().into();
-        for list in ["passkeys", "identities"] {
-            if line[list].is_null() {
-                line[list] = json!([]);
+        line["hasPassword"] = password_hash.is_some().into();
+        let texts =
+            ["email", "username", "firstName", "lastName", "phoneNumber", "avatar", "locale"];
+        for (names, empty) in [
+            (texts.as_slice(), json!("")),
+            (&["passkeys", "identities", "requiredActions"], json!([])),
+            (&["metadata", "appMetadata"], json!({})),
+        ] {
+            for name in names {
+                if line[name].is_null() {
+                    line[name] = empty.clone();
+                }
             }
         }
     }

@@ -10,7 +10,9 @@ use super::{Api, by_offset};
 use crate::error::Error;
 use crate::export::{Export, Notes};
 use crate::product::{self, Product};
-use crate::user::{Code, ExportedIdentity, ExportedUser, ImportLine, has_elements, text, time};
+use crate::user::{
+    Code, ExportedIdentity, ExportedUser, ImportLine, ProfileField, has_elements, text, time,
+};
 
 /// The header that selects the version of the API.
 pub const VERSION_HEADER: (&str, &str) = ("Clerk-API-Version", "2026-05-12");
@@ -300,6 +302,16 @@ fn convert(row: ExportedUser, record: User) -> ExportedUser {
         app_metadata: profile["public_metadata"].clone(),
         ..ImportLine::default()
     });
+    user.shown_fields = vec![
+        ProfileField::Email,
+        ProfileField::Username,
+        ProfileField::Names,
+        ProfileField::PhoneNumber,
+        ProfileField::Avatar,
+        ProfileField::Locale,
+        ProfileField::Metadata,
+        ProfileField::AppMetadata,
+    ];
     user.note_unread(&profile, &KNOWN_FIELDS);
     user.shows_identities = record.external_accounts.is_some();
     let has_password = record.password_enabled == Some(true);

@@ -8,7 +8,7 @@ use super::{Api, CursorNames, encode, for_each, parse};
 use crate::error::Error;
 use crate::export::Export;
 use crate::product::{self, Product};
-use crate::user::{ExportedIdentity, ExportedUser, ImportLine, text};
+use crate::user::{ExportedIdentity, ExportedUser, ImportLine, ProfileField, text};
 
 /// States of a connection that admits users. One that is `validating` waits for its first login.
 const ACTIVE_STATES: [&str; 2] = ["active", "validating"];
@@ -103,7 +103,7 @@ pub fn read(api: &dyn Api, export: &mut Export, has_password_hook: bool) -> Resu
     export.replace_users(for_each(users, |user| read_user(api, user, has_password_hook))?)?;
     let notes = &mut export.tenant.notes;
     if !has_password_hook {
-        notes.decide("passwords: the API of WorkOS has no hashes, so each user must reset theirs. To keep them, run `janua hook set password URL`, and import again");
+        notes.decide("passwords: the API of WorkOS has no hashes, so each user must reset theirs. To keep them, run `janua hook set password URL`, and import again with --overwrite");
     }
     notes.decide("policies for second factors: the API of WorkOS does not show them; set login.mfa, or mfaRequired of an organization");
     notes.push("passkeys, external_id, and the metadata of organizations".into());
@@ -153,6 +153,12 @@ fn read_user(
         password_migration: has_password_hook.then_some(true),
         ..ImportLine::default()
     });
+    user.shown_fields = vec![
+        ProfileField::Names,
+        ProfileField::Avatar,
+        ProfileField::Locale,
+        ProfileField::AppMetadata,
+    ];
     user.note_unread(&profile, &KNOWN_FIELDS);
     user.shows_identities = true;
     if list::<IgnoredAny>(api, &format!("{path}/auth_factors"))?.is_empty() {

@@ -28,8 +28,8 @@ use self::realm::{Realm, is_role_group, is_true, omissions, texts};
 use crate::export::{Configuration, ExportedOrganization, Notes, Sink, Source, TenantData};
 use crate::input::{FileError, Input, Item, read_json};
 use crate::user::{
-    Code, ExportedIdentity, ExportedUser, ImportLine, Membership, REVIEW, VERIFY_EMAIL, elements,
-    embedded_json, flag, metadata_violation, text, time,
+    Code, ExportedIdentity, ExportedUser, ImportLine, Membership, ProfileField, REVIEW,
+    VERIFY_EMAIL, elements, embedded_json, flag, metadata_violation, text, time,
 };
 
 /// The fields of a user that become `appMetadata`. Those that the user has written come last, and displace no others.
@@ -383,6 +383,7 @@ fn user(record: &Value, moves_passkeys: bool, passkey_ids: &mut HashSet<Vec<u8>>
         passkeys: moves_passkeys.then(Vec::new),
         ..ImportLine::default()
     });
+    user.shown_fields = vec![ProfileField::Email, ProfileField::Username, ProfileField::Names];
     user.note_unread(record, &KNOWN_FIELDS);
     user.shows_identities = true;
     user.username = exact_username(record);

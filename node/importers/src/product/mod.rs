@@ -265,7 +265,8 @@ impl Membership {
         }
         roles.extend(self.roles.is_empty().then_some(SystemRole::Viewer.name()));
         let roles = roles.into_iter().map(str::to_owned).collect();
-        Some(user::Membership { organization, roles, joined_at: self.joined_at.clone() })
+        let joined_at = self.joined_at.clone();
+        Some(user::Membership { organization, roles, permissions: Vec::new(), joined_at })
     }
 }
 

@@ -110,6 +110,33 @@ pub fn valid_entries<T>(
     valid
 }
 
+/// Replaces each of these fields by an empty list if it is no list, and notes that in `losses`.
+///
+/// A list is complete, so an absent one would leave the user with everything that an earlier import has given.
+pub fn empty_invalid_lists(fields: &mut Fields, names: &[&'static str], losses: &mut Vec<Detail>) {
+    for name in names {
+        if let Some(value) = fields.get_mut(*name).filter(|it| !it.is_null() && !it.is_array()) {
+            *value = Value::Array(Vec::new());
+            losses.push(Detail::new(*name, "must be an array"));
+        }
+    }
+}
+
+/// Removes the invalid entries of a list, for the same reason. They move to `losses`.
+pub fn retain_valid(
+    fields: &mut Fields,
+    name: &'static str,
+    max: usize,
+    losses: &mut Vec<Detail>,
+    mut check: impl FnMut(&Value) -> Result<(), Error>,
+) {
+    empty_invalid_lists(fields, &[name], losses);
+    if let Some(Value::Array(list)) = fields.get_mut(name) {
+        let entries = std::mem::take(list);
+        *list = valid_entries(entries, name, max, losses, |entry, _| check(&entry).map(|()| entry));
+    }
+}
+
 /// The error for an entry of a list.
 pub fn invalid_entry(message: impl ToString) -> Error {
     Error::invalid(vec![Detail::new("", message.to_string())])

@@ -24,7 +24,9 @@ use utoipa::openapi::ArrayBuilder;
 use utoipa::openapi::schema::{Object, Schema, SchemaType, Type};
 
 use super::LineFormat;
-use super::fields::{self, Fields, decode, reject_unknown, schema_of, without_invalid};
+use super::fields::{
+    self, Fields, decode, invalid_entry, reject_unknown, retain_valid, schema_of, without_invalid,
+};
 
 const MAX_HASH_LENGTH: usize = 1024;
 const MAX_IDENTITIES: usize = 20;
@@ -48,11 +50,18 @@ const ESSENTIAL_FIELDS: [&str; 10] = [
     "totpSecret",
 ];
 
-/// Fields that identify the user of an invalid line, or suspend that user.
-const SUSPENSION_FIELDS: [&str; 8] = [
+/// Fields whose empty text says that the source has no value. `null` cannot, because it stands for an absent field.
+const REMOVABLE_FIELDS: [&str; 7] =
+    ["avatar", "email", "firstName", "lastName", "locale", "phoneNumber", "username"];
+
+/// Fields that identify the user of an invalid line, suspend that user, or end the password.
+const RESTRICTING_FIELDS: [&str; 11] = [
     "externalId",
     "formerId",
+    "hasPassword",
     "id",
+    "passwordHash",
+    "passwordMigration",
     "requiredActions",
     "ssoOnly",
     "suspendFor",
@@ -66,7 +75,7 @@ impl LineFormat for ImportLine {
     }
 
     fn read_restrictions(fields: Fields) -> Option<ForeignLine> {
-        Some(ForeignLine::User(read_suspension(fields).filter(has_cause)?.into()))
+        Some(ForeignLine::User(read_restrictions(fields).filter(restricts)?.into()))
     }
 }
 
@@ -81,27 +90,73 @@ pub fn read(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignUser,
     }
     reject_unknown(&fields, &SCHEMA, "")?;
     convert_numeric_ids(&mut fields);
-    let has_hash = fields.get("passwordHash").is_some_and(|hash| !hash.is_null());
+    retain_valid_entries(&mut fields, losses);
+    let removed = Vec::from_iter(
+        REMOVABLE_FIELDS.into_iter().filter(|name| fields.get(*name).is_some_and(|it| it == "")),
+    );
+    fields.retain(|name, _| !removed.contains(&name.as_str()));
+    let has_hash = has_value(&fields, "passwordHash");
+    let has_app_metadata = has_value(&fields, "appMetadata");
     let mut user = without_invalid(&mut fields, &ESSENTIAL_FIELDS, losses, parse)?;
     let account = &mut user.account;
+    // An unusable value has replaced that of an earlier import at the source, so the earlier one must not stay.
     if has_hash && account.password.is_none() {
-        // The unusable hash has replaced the password of an earlier import.
         account.has_password = Some(false);
+    }
+    if has_app_metadata {
+        account.app_metadata.get_or_insert_with(|| "{}".into());
+    }
+    account.has_no_email = removed.contains(&"email");
+    account.has_no_username = removed.contains(&"username");
+    let Changes { first_name, last_name, phone_number, avatar, locale, .. } = &mut account.profile;
+    for (name, change) in [
+        ("firstName", first_name),
+        ("lastName", last_name),
+        ("phoneNumber", phone_number),
+        ("avatar", avatar),
+        ("locale", locale),
+    ] {
+        if removed.contains(&name) {
+            *change = Some(None);
+        }
     }
     Ok(user)
 }
 
-/// Reads the ids and the causes of a suspension from the invalid line of a user.
-pub fn read_suspension(mut fields: Fields) -> Option<ForeignUser> {
+fn has_value(fields: &Fields, name: &str) -> bool {
+    fields.get(name).is_some_and(|value| !value.is_null())
+}
+
+/// Removes the invalid identities and groups, so that the other entries of their lists still count.
+fn retain_valid_entries(fields: &mut Fields, losses: &mut Vec<Detail>) {
+    let mut providers = BTreeSet::new();
+    retain_valid(fields, "identities", MAX_IDENTITIES, losses, |entry| {
+        let entry = entry.as_object().ok_or_else(|| invalid_entry("must be an object"))?;
+        let is_first = providers.insert(decode::<ImportedIdentity>(entry)?.provider);
+        if is_first { Ok(()) } else { Err(invalid_entry("repeats a provider")) }
+    });
+    retain_valid(fields, "groupIds", MAX_GROUPS_OF_USER as usize, losses, |entry| {
+        let id = entry.as_str().unwrap_or_default().parse::<GroupId>();
+        id.map(drop).map_err(|_| invalid_entry("must be the id of a group"))
+    });
+}
+
+/// Reads the ids, the causes of a suspension and the password from the invalid line of a user.
+pub fn read_restrictions(mut fields: Fields) -> Option<ForeignUser> {
     take_user_type(&mut fields).then_some(())?;
     convert_numeric_ids(&mut fields);
-    let has_app = fields.get("totpSecret").is_some_and(|secret| !secret.is_null())
-        || fields.get("hasTotp") == Some(&Value::Bool(true));
+    let has_hash = has_value(&fields, "passwordHash");
+    let has_app =
+        has_value(&fields, "totpSecret") || fields.get("hasTotp") == Some(&Value::Bool(true));
     let parse_part = |part| parse(&with_valid_email(part)).ok();
     fields.retain(|name, value| {
-        SUSPENSION_FIELDS.contains(&name.as_str())
+        RESTRICTING_FIELDS.contains(&name.as_str())
             && parse_part(Fields::from_iter([(name.clone(), value.clone())])).is_some()
     });
+    if has_hash {
+        // It counts only if the hash is unusable.
+        fields.insert("hasPassword".into(), fields.contains_key("passwordHash").into());
+    }
     let mut user = parse_part(fields)?;
     user.account.email = None;
     user.account.required_actions = None;
@@ -115,9 +170,11 @@ pub fn with_valid_email(mut fields: Fields) -> Fields {
     fields
 }
 
-/// True if a user has a cause of a suspension.
-pub fn has_cause(ForeignUser { account, .. }: &ForeignUser) -> bool {
+/// True if a user has a cause of a suspension, or states a password.
+pub fn restricts(ForeignUser { account, .. }: &ForeignUser) -> bool {
     account.protections != Protections::default()
+        || account.has_password.is_some()
+        || account.password_migration == Some(true)
 }
 
 /// Removes the field `type`. Returns true if the line is a user.
@@ -172,6 +229,8 @@ fn parse(fields: &Fields) -> Result<ForeignUser, Error> {
         id: UserId::new(0, 0),
         email: body.email.value()?.map(|email| email.to_string()),
         username: body.username.value()?.map(String::from),
+        has_no_email: false,
+        has_no_username: false,
         email_verified: body.email_verified,
         profile: Changes {
             first_name: body.first_name.value()?.map(Some),
@@ -218,7 +277,8 @@ fn parse_passkeys(sent: &[ImportedPasskey]) -> Result<Vec<ForeignPasskey>, Error
 }
 
 /// A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
-/// present is complete.
+/// present is complete. An empty text removes the email address, the username, a name, the phone number, the picture or
+/// the language.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({
@@ -305,7 +365,7 @@ pub struct ImportLine {
     #[schema(max_items = 50)]
     passkeys: Option<Vec<ImportedPasskey>>,
     /// All accounts at providers with which the user signs in; at most one for each provider.
-    #[garde(dive, custom(distinct_providers))]
+    #[garde(dive)]
     #[schema(max_items = 20)]
     identities: Option<Vec<ImportedIdentity>>,
     /// True if the former system has banned the user. No import lifts a suspension.
@@ -418,15 +478,6 @@ fn cause_names(names: &Option<Vec<String>>, (): &()) -> garde::Result {
     let names = names.as_deref().unwrap_or_default();
     if names.len() > MAX_CAUSES || names.iter().any(|name| name.len() > MAX_CAUSE_BYTES) {
         return Err(garde::Error::new("must have at most 20 names of at most 255 bytes"));
-    }
-    Ok(())
-}
-
-fn distinct_providers(identities: &Option<Vec<ImportedIdentity>>, (): &()) -> garde::Result {
-    let identities = identities.as_deref().unwrap_or_default();
-    let providers: BTreeSet<_> = identities.iter().map(|identity| &identity.provider).collect();
-    if providers.len() < identities.len() || providers.len() > MAX_IDENTITIES {
-        return Err(garde::Error::new("must have at most 20 entries, each of another provider"));
     }
     Ok(())
 }

@@ -14,8 +14,8 @@ use utoipa::ToSchema;
 use utoipa::openapi::schema::Object;
 
 use super::fields::{
-    convert_numeric_ids, decode, invalid_entry, reject_unknown, schema_of, valid_entries,
-    without_invalid,
+    convert_numeric_ids, decode, empty_invalid_lists, invalid_entry, reject_unknown, schema_of,
+    valid_entries, without_invalid,
 };
 
 /// Name of the field.
@@ -70,6 +70,7 @@ pub fn read(
 fn parse(entry: Value, losses: &mut Vec<Detail>) -> Result<ImportedMembership, Error> {
     let Value::Object(mut fields) = entry else { return Err(invalid_entry("must be an object")) };
     convert_numeric_ids(&mut fields, &["organization"]);
+    empty_invalid_lists(&mut fields, &["roles", "permissions"], losses);
     let line: MembershipLine = without_invalid(&mut fields, &["organization"], losses, decode)?;
     let roles = line.roles.map(|keys| {
         valid_entries(keys, "roles", MAX_ENTRIES, losses, |key, _| {

@@ -27,8 +27,8 @@ use utoipa::{PartialSchema, ToSchema};
 
 use super::LineFormat;
 use super::fields::{
-    Fields, convert_numeric_ids, decode, invalid_entry, reject_unknown, schema_of, valid_entries,
-    without_invalid,
+    Fields, convert_numeric_ids, decode, empty_invalid_lists, invalid_entry, reject_unknown,
+    schema_of, valid_entries, without_invalid,
 };
 use super::line::{self, ImportLine};
 use super::memberships::{self, MembershipLine};
@@ -112,10 +112,10 @@ impl LineFormat for TenantImportLine {
 
     /// The memberships count if only the email address is invalid, because the user can choose that.
     fn read_restrictions(fields: Fields) -> Option<ForeignLine> {
-        let mut restricted = line::read_suspension(fields.clone())?;
+        let mut restricted = line::read_restrictions(fields.clone())?;
         let valid = user(line::with_valid_email(fields), &mut Vec::new()).ok();
         restricted.account.memberships = valid.and_then(|user| user.account.memberships);
-        let has_effect = line::has_cause(&restricted) || restricted.account.memberships.is_some();
+        let has_effect = line::restricts(&restricted) || restricted.account.memberships.is_some();
         has_effect.then(|| ForeignLine::User(restricted.into()))
     }
 }
@@ -147,6 +147,7 @@ fn permission(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ImportedPe
 fn role(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ImportedRole, Error> {
     reject_unknown(&fields, &ROLE, "")?;
     convert_numeric_ids(&mut fields, &["organization"]);
+    empty_invalid_lists(&mut fields, &["permissions"], losses);
     let line: RoleLine = without_invalid(&mut fields, &["key", "organization"], losses, decode)?;
     let key = line.key.value()?;
     if SystemRole::reserves(key.as_str()) {

@@ -40,7 +40,7 @@ pub struct ImportError {
     #[schema(example = "email_already_exists")]
     code: String,
     /// The reason. It begins with the name of the field if the user was imported without it.
-    #[schema(example = "An account with this address exists already")]
+    #[schema(example = "Another account has this address; change or delete it, and import again")]
     message: String,
 }
 
@@ -94,7 +94,8 @@ impl Imported {
             ImportResult::Updated => LineResult::Updated,
             ImportResult::Unchanged => LineResult::Unchanged,
             ImportResult::EmailTaken => {
-                let message = "An account with this address exists already";
+                let message =
+                    "Another account has this address; change or delete it, and import again";
                 return self.add_failure(line, &Error::new(Code::EmailAlreadyExists, message));
             }
             ImportResult::UsernameTaken => {

@@ -18,7 +18,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::record::Record;
 use crate::frame::{capability, record};
 use crate::identity::organizations::{Timeouts, access};
-use crate::identity::users::User;
+use crate::identity::users::{DeletedImport, User};
 use crate::identity::{device_tokens, proofs};
 
 /// Minimum time for which the tokens of an ended session are distinguished from unknown ones.
@@ -226,6 +226,7 @@ pub(super) fn after_reset(
     user: &mut User,
 ) -> Result<(), ApplyError> {
     end_all(context, user, None, EndReason::Revoked)?;
+    DeletedImport::mark(context, user)?;
     user.devices.clear();
     Ok(())
 }

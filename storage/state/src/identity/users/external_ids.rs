@@ -120,8 +120,8 @@ impl Snapshot {
 /// Time for which no import restores a deleted account.
 const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// Marker of an imported account that was used and then deleted. Its key is the digest of the former id,
-/// else of the external one.
+/// Marker of an imported account that was used, and that no import creates again. Its key is the digest of the former
+/// id, else of the external one. A reset leaves it too, because it removes the devices that show the use.
 ///
 /// Decision: an account without a login leaves no marker, so a faulty import can be deleted and repeated.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -138,17 +138,19 @@ impl Record for DeletedImport {
 }
 
 impl DeletedImport {
-    /// Leaves the marker for an account that ends, if it needs one.
+    /// Leaves the marker for an account that ends, or that loses its devices in a reset, if it has signed in.
     pub(crate) fn mark(
         context: &mut ApplyContext<'_, '_>,
         user: &User,
     ) -> Result<(), StorageError> {
-        match user.former_id.as_ref().or(user.external_id.as_ref()) {
-            Some(id) if user.is_imported && !user.devices.is_empty() => {
-                let marker = Self(context.now);
-                context.put::<Self>(SecretHash::of(id), &marker)
-            }
-            _ => Ok(()),
+        let id = user.former_id.as_ref().or(user.external_id.as_ref());
+        let Some(key) = id.filter(|_| user.is_imported).map(|id| SecretHash::of(id)) else {
+            return Ok(());
+        };
+        if user.devices.is_empty() && !context.contains::<Self>(key)? {
+            return Ok(());
         }
+        let marker = Self(context.now);
+        context.put::<Self>(key, &marker)
     }
 }

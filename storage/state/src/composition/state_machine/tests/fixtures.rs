@@ -273,6 +273,8 @@ impl ImportedUser {
             memberships: None,
             has_password: None,
             has_no_app: false,
+            has_no_email: false,
+            has_no_username: false,
             protections: Default::default(),
             required_actions: None,
         }

@@ -125,7 +125,9 @@ impl ImportedMembership {
             wanted.permissions =
                 known_permissions(context, permissions, Some(&self.organization), losses)?;
         }
-        wanted.joined = self.joined.unwrap_or(wanted.joined);
+        // Janua's own export has whole seconds, and must not differ from the tenant that wrote it.
+        let is_other = |time: &Timestamp| time.unix_seconds() != wanted.joined.unix_seconds();
+        wanted.joined = self.joined.filter(is_other).unwrap_or(wanted.joined);
         match present {
             Some(present) if present == wanted => {}
             Some(present) if present.require_manual_roles().is_err() => {

@@ -22,9 +22,10 @@ pub struct ImportedRoleMapping {
 }
 
 impl ImportedRoleMapping {
-    /// True if the mapping names a custom role, and the organization has never had a mapping.
+    /// True if the mapping names a custom role, and the organization is as its first line has created it.
     ///
-    /// Such a role needs its organization, so only a second line of the organization can have the mapping.
+    /// Such a role needs its organization, so only a second line of the organization can have the mapping. Once the
+    /// organization has members or a mapping, the line would change who holds a role, and needs `overwrite`.
     pub(super) fn completes(
         &self,
         view: &View<'_>,
@@ -32,7 +33,7 @@ impl ImportedRoleMapping {
     ) -> Result<bool, StorageError> {
         for key in self.groups.values().chain([&self.default_role]) {
             if let Some(RoleId::Custom(_)) = role_by_key(view, id, *key)? {
-                return Ok(!view.contains::<RoleMapping>(id)?);
+                return Ok(!view.contains::<RoleMapping>(id)? && view.member_counts(id)?.total == 0);
             }
         }
         Ok(false)

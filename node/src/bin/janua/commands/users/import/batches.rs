@@ -265,12 +265,9 @@ fn add_error(user: &mut ExportedUser, outcome: Outcome, error: &LineError) {
     } else if message.starts_with("totpSecret") {
         user.line.totp_secret = None;
         Code::SecondFactorLost
-    } else if let Some(reason) = message.strip_prefix("identities") {
-        // The reason names one provider, or the position of a value that has invalidated the list.
-        let provider = reason.strip_prefix(": ").and_then(|reason| reason.split(' ').next());
-        if let Some(identities) = &mut user.line.identities {
-            identities.retain(|one| provider.is_some_and(|lost| lost != one.provider));
-        }
+    } else if message.starts_with("identities") {
+        // Each error is about one identity, and the summary needs only their number.
+        drop(user.line.identities.as_mut().and_then(Vec::pop));
         Code::IdentityLost
     } else {
         error.problem_code(outcome)

@@ -327,8 +327,13 @@ impl Summary {
             ("identities", self.identities),
             ("suspended", self.suspended),
         ];
-        text +=
-            if self.dry_run { "\nDry run; nothing was written.\n" } else { "\nImport complete.\n" };
+        text += if self.dry_run {
+            "\nDry run; nothing was written.\n"
+        } else if self.lines.failed + self.differs > 0 {
+            "\nImport finished, but some lines were not applied.\n"
+        } else {
+            "\nImport complete.\n"
+        };
         text += &self.table();
         text.extend(counters.map(|(name, count)| format!("  {name:<15}{count:>9}\n")));
         for (name, count) in [("differs", self.differs), ("have signed in", self.signed_in)] {

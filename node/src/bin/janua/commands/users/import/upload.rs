@@ -8,7 +8,7 @@ use janua_http::request::lines::MAX_LINE_BYTES;
 use janua_http::types::fields::{ExternalId, FieldValue};
 use janua_importers::export::Export;
 use janua_importers::lines::{ExportedLine, Subject};
-use janua_importers::user::{Code, ExportedIdentity, ExportedUser, Identity, ImportLine, Problem};
+use janua_importers::user::{Code, ExportedIdentity, ExportedUser, Identity, Problem};
 use reqwest::{Method, RequestBuilder};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -272,7 +272,7 @@ impl Upload {
 
 /// Returns the line of a user. That of a rejected one has at most its restrictions.
 fn line_of(mut user: ExportedUser, needs_placeholder: bool) -> Result<ExportedLine, Failure> {
-    let mut content = encode(&mut user.line, needs_placeholder)?;
+    let mut content = encode(&mut user, needs_placeholder)?;
     if content.len() > MAX_LINE_BYTES {
         user.add_problem(
             Code::ValidationError,
@@ -289,13 +289,15 @@ fn line_of(mut user: ExportedUser, needs_placeholder: bool) -> Result<ExportedLi
 }
 
 /// Encodes a line. A dry run changes no setting, so it may need a placeholder for a missing email address.
-fn encode(line: &mut ImportLine, needs_placeholder: bool) -> Result<Vec<u8>, Failure> {
+fn encode(user: &mut ExportedUser, needs_placeholder: bool) -> Result<Vec<u8>, Failure> {
+    let line = &mut user.line;
     let email = line.email.clone();
     if needs_placeholder && email.is_none() {
         let digest = SecretHash::of(&line.external_id).0;
         let name = u128::from_be_bytes(std::array::from_fn(|index| digest[index]));
         line.email = Some(format!("{name:x}@dry-run.example"));
     }
+    line.state_empty_values(&user.shown_fields);
     let encoded = serde_json::to_vec(line).map_err(failed);
     line.email = email;
     encoded

@@ -2,7 +2,7 @@
 
 use janua_base::upstream_account::Account;
 
-use super::{ImportLoss, ImportedUser, id_of, load, record_update};
+use super::{ImportLoss, ImportedUser, change, id_of, load, record_update};
 use crate::features::accounts::UpdateAccount;
 use crate::features::accounts::administration::reset_without_notice;
 use crate::features::{mfa, passkeys};
@@ -33,22 +33,35 @@ impl ImportedUser {
         }
         context.roll_back(savepoint);
         let mut user = before.clone();
-        if user.devices.is_empty() {
-            proofs::revoke_tokens(context, &user)?;
-        } else if user.ldap.is_some() {
-            // The directory verifies the password, so a reset cannot end it.
-            sessions::end_all(context, &mut user, None, EndReason::Revoked)?;
-            proofs::revoke_tokens(context, &user)?;
-            mfa::remove_imported_app(context, &mut user)?;
-            passkeys::import(context, id_of(&user), Vec::new())?;
-        } else {
-            reset_without_notice(context, &mut user)?;
-            // The next login must not report the loss of a password that the line brings back.
-            user.password_removed &=
-                self.password.is_none() && self.password_migration != Some(true);
-        }
+        end_access(context, &mut user)?;
+        // The next login must not report the loss of a password that the line brings back.
+        user.password_removed &= self.password.is_none() && self.password_migration != Some(true);
         user.save(context)?;
         self.set_credentials(context, &user, losses)
+    }
+
+    /// Ends the password of an account whose line has failed, if the line shows that the source has another or none.
+    ///
+    /// The hash of the line does not take its place, because a failed line may describe somebody else.
+    pub(super) fn end_replaced_password(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        before: &User,
+    ) -> Result<(), ApplyError> {
+        let present = before.password.as_ref().map(|password| &password.phc);
+        let is_replaced = match &self.password {
+            Some(hash) => Some(hash) != present,
+            None => present.is_some() && self.ends_password(before),
+        };
+        if !is_replaced || before.ldap.is_some() {
+            return Ok(());
+        }
+        let mut user = before.clone();
+        end_access(context, &mut user)?;
+        if user.password.take().is_some() {
+            record_update(context, id_of(&user), &["passwordHash"]);
+        }
+        Ok(user.save(context)?)
     }
 
     fn set_credentials(
@@ -61,9 +74,13 @@ impl ImportedUser {
         let is_local = before.ldap.is_none();
         let present = before.password.as_ref().map(|password| &password.phc);
         let loses_password = present.is_some() && is_local && self.ends_password(before);
-        let has_email = self.email.is_some() || before.profile.email.is_some();
+        let email = change(&self.email, self.has_no_email);
+        let has_email = email.as_ref().unwrap_or(&before.profile.email).is_some();
+        // An account cannot give up its address before it has a username.
+        let needs_username = !has_email && before.profile.username.is_none();
         let update = UpdateAccount {
-            email: self.email.clone().map(Some),
+            email,
+            username: needs_username.then(|| self.username.clone()),
             email_verified: self.email_verified.filter(|_| has_email),
             password: self.password.clone().filter(|hash| is_local && Some(hash) != present),
             password_migration: self.password_migration.filter(|_| {
@@ -116,6 +133,22 @@ impl ImportedUser {
         }
         Ok(fields)
     }
+}
+
+/// Ends everything that the credentials of an account have led to. The caller saves the user.
+fn end_access(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    if user.devices.is_empty() {
+        proofs::revoke_tokens(context, user)?;
+    } else if user.ldap.is_some() {
+        // The directory verifies the password, so a reset cannot end it.
+        sessions::end_all(context, user, None, EndReason::Revoked)?;
+        proofs::revoke_tokens(context, user)?;
+        mfa::remove_imported_app(context, user)?;
+        passkeys::import(context, id_of(user), Vec::new())?;
+    } else {
+        reset_without_notice(context, user)?;
+    }
+    Ok(())
 }
 
 /// Links these accounts at providers, and unlinks all others. Returns true if this is a change.

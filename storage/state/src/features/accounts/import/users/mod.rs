@@ -48,6 +48,10 @@ pub struct ImportedUser {
     pub email: Option<String>,
     /// Normalized username.
     pub username: Option<String>,
+    /// True if the source shows that the user has no email address.
+    pub has_no_email: bool,
+    /// True if the source shows that the user has no username.
+    pub has_no_username: bool,
     pub email_verified: Option<bool>,
     /// Names, phone number, picture and metadata.
     pub profile: Changes,
@@ -125,7 +129,11 @@ impl ImportedUser {
         let view = context.view();
         let holders = Holders::find(&view, &self)?;
         let found = self.find(&view, holders.email.as_ref().or(holders.username.as_ref()))?;
-        let failure = if self.email.is_none() && self.username.is_none() {
+        let removes_email =
+            self.has_no_email && found.as_ref().is_some_and(|user| user.profile.email.is_some());
+        let failure = if (self.email.is_none() && self.username.is_none())
+            || (removes_email && !view.login_policy()?.usernames.email_optional)
+        {
             Some(ImportResult::EmailRequired)
         } else if found.is_none() {
             self.obstacle_to_creation(&view)?.or(holders.conflict(None))
@@ -136,10 +144,11 @@ impl ImportedUser {
             (None, None) => self.create(context, options),
             (None, Some(failure)) => Ok(failure.into()),
             (Some(user), None) => self.update(context, options, user),
-            // Decision: a failed line still suspends, and ends memberships. A user could otherwise evade a ban or a
-            // removal by choosing a taken or invalid email address at the source.
+            // Decision: a failed line gives nothing, but it still takes away. A user could otherwise evade a ban or a
+            // removal by choosing a taken or invalid email address at the source, and a thief could keep a password.
             (Some(user), Some(failure)) => {
                 change_existing(context, options, |context, losses| {
+                    self.end_replaced_password(context, &user)?;
                     if let Some(list) = &self.memberships {
                         memberships::set_existing(context, list, &user.profile, losses)?;
                     }
@@ -252,7 +261,7 @@ impl ImportedUser {
                 self.replace_credentials(context, &before, losses)?;
                 let update = UpdateAccount {
                     changes: self.profile.clone(),
-                    username: self.username.clone().map(Some),
+                    username: change(&self.username, self.has_no_username),
                     phone_verified: self.phone_verified,
                     app_metadata: self.app_metadata.clone(),
                     ..UpdateAccount::of(id)
@@ -288,6 +297,11 @@ impl ImportedUser {
         }
         self.protect(context, options, id_of(user), losses)
     }
+}
+
+/// The change for a value of a line: a new value, its removal, or none.
+fn change(value: &Option<String>, is_removed: bool) -> Option<Option<String>> {
+    (value.is_some() || is_removed).then(|| value.clone())
 }
 
 /// Adds the state of the account after its line.
