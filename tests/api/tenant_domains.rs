@@ -382,15 +382,14 @@ async fn a_saml_application_keeps_its_provider_through_a_move_a_copy_and_a_resto
 #[tokio::test]
 async fn a_restored_cluster_finds_a_host_that_its_registry_lacks() {
     let node = Node::with("cluster.shards", 2).start().await;
-    let backup = Backup::of(&node, node.directory()).await;
+    let earlier = Backup::of(&node, node.directory()).await;
     let setup = Node::with("cluster.shards", 2);
-    let checked = backup.restore(&setup.data_dir()).and("--check").run().await.event("checked");
     change(&node, "default", json!({ "publicUrl": "https://former.example" })).await.expect_ok(200);
     node.give_domain("default").await;
-    let backup = Backup { file: node.directory().join("later"), ..backup };
+    let backup = Backup { file: node.directory().join("later"), key: earlier.key.clone() };
     Janua::command(["backup"]).and(&backup.file).against(&node).run().await.expect_success();
-    let before = format!("--at=0:{}", checked["shards"][0]["last"]);
-    backup.restore(&setup.data_dir()).and(before).run().await.expect_success();
+    backup.take_shards_from(&earlier, &[0]);
+    backup.restore(&setup.data_dir()).run().await.expect_success();
     let restored = setup.start().await;
     let former = restored.api.request(Method::GET, "/ui/sign-in").header("Host", "former.example");
     assert!(answer(former).await.header("location").starts_with("http://acme.localhost"));

@@ -8,8 +8,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::secret::Secret;
-use janua_base::timestamp::Timestamp;
 use janua_services::backup_store::{
     BackupName, BackupStore, Bucket, BucketCredentials, BucketSettings,
 };
@@ -45,7 +45,7 @@ fn store(server: &SeaweedFs, secret: &str) -> BackupStore {
 
 /// Uploads a large backup of another cluster, and checks its content. Returns its name.
 async fn upload_in_three_parts(server: &SeaweedFs) -> BackupName {
-    let name = BackupName::new([7; 16], Timestamp::MIN);
+    let name = BackupName::new([7; 16], BackupStamp::default());
     let chunk = |number: u8| vec![number; PART_BYTES / 10 + 1];
     let chunks = || stream::iter((0..21).map(chunk).map(Ok)).boxed();
     let rejected = store(server, "wrong").put(&name, chunks()).await.unwrap_err().to_string();

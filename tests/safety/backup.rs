@@ -121,13 +121,12 @@ async fn a_restored_cluster_is_another_one_with_keys_of_its_own() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
+async fn an_earlier_time_can_be_restored_and_a_time_of_day_is_rejected() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     // The command line accepts times with a precision of one second.
     let then = janua_tests::response::unix_seconds(&alice.session.me().await.data()["createdAt"]);
     let first = Backup::of(&node, node.directory()).await;
-    let position = checked(&first).await["shards"][1]["last"].as_u64().unwrap();
     let mut ticks = 0;
     janua_tests::wait::until("the next second but one", async || {
         ticks += 1;
@@ -142,15 +141,16 @@ async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
     assert!(!taken.expect_success().stdout.contains("jrk_"), "the recovery key is shown once");
     let then = time::OffsetDateTime::from_unix_timestamp(then + 1).unwrap();
     let then = then.format(&time::format_description::well_known::Rfc3339).unwrap();
-    for at in [format!("1:{position}"), then] {
-        let restored = Restored::at(&second, &["--at", &at]).await;
-        let new = restored.start_restored().await;
-        new.api.login(&alice.email, PASSWORD).await.expect_ok(200);
-        new.api.login("bob@example.com", PASSWORD).await.expect_error(401, "invalid_credentials");
-    }
+    let restored = Restored::at(&second, &["--at", &then]).await;
+    let new = restored.start_restored().await;
+    new.api.login(&alice.email, PASSWORD).await.expect_ok(200);
+    new.api.login("bob@example.com", PASSWORD).await.expect_error(401, "invalid_credentials");
     let directory = tempfile::tempdir().unwrap();
-    let beyond = second.restore(&directory.path().join("data")).and("--at").and("1:4000000000");
-    beyond.run().await.expect_failure(1, "positions");
+    let again = second.restore(&directory.path().join("again")).and("--at").and(&then);
+    let announced = format!("as of {}", then.replace('Z', ".000Z"));
+    assert!(again.run().await.expect_success().stderr.contains(&announced));
+    let time_of_day = second.restore(&directory.path().join("data")).and("--at").and("14:02");
+    time_of_day.run().await.expect_failure(2, "such as 2026-01-15T14:02:00Z");
     assert!(!directory.path().join("data").exists());
     let early =
         second.restore(&directory.path().join("data")).and("--at").and("2001-01-01T00:00:00Z");

@@ -37,6 +37,7 @@ pub mod impersonation;
 pub mod issuer;
 pub mod ldap;
 pub mod mails;
+mod mixed_backup;
 pub mod network;
 pub mod node;
 pub mod oauth_client;

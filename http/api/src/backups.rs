@@ -199,7 +199,7 @@ pub struct Backup {
     #[schema(example = 1)]
     node: u64,
     /// File or object of a scheduled backup, which may have been removed since; null for a download.
-    #[schema(example = "s3://backups/janua/janua-20260115T103000.000Z-5b3f0f6e….backup")]
+    #[schema(example = "s3://backups/janua/janua-20260115T103000.000Z-00000042-5b3f0f6e….backup")]
     location: Option<String>,
     /// Reason of a failure.
     #[schema(example = "the backup was interrupted")]

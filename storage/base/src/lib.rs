@@ -1,6 +1,7 @@
 //! Values that all crates share: ids, time, encoding, encryption, tasks, and the ordered map that a state
 //! machine changes. This crate contains no rules and imports no other crate of Janua.
 
+pub mod backup_stamp;
 pub mod caches;
 pub mod codec;
 pub mod dependencies;

@@ -46,8 +46,6 @@ pub enum CutOff {
     End,
     /// First entry that is later than this time.
     Time(Timestamp),
-    /// Last index to include.
-    Index(u64),
 }
 
 /// Data directory that is being created.
@@ -168,7 +166,6 @@ impl RecoveringShard {
         self.is_cut |= match until {
             CutOff::End => false,
             CutOff::Time(latest) => time > latest,
-            CutOff::Index(last) => entry.log_id.index() > last,
         };
         if self.is_cut {
             return Ok(());

@@ -57,7 +57,7 @@ impl Increments {
         for (done, (file, head)) in (1..).zip(&self.files) {
             let mut apply = |id: ShardId, entry: &[u8]| {
                 let shard = shards.get_mut(usize::from(id.0)).ok_or_else(misplaced)?;
-                Ok(shard.later_entry(entry, restore_point.cut_off(id))?)
+                Ok(shard.later_entry(entry, restore_point.cut_off())?)
             };
             let about = |problem: String| RestoreError::Increment(file.clone(), problem);
             let read = read(file, key, signer, &mut apply);
@@ -89,7 +89,7 @@ impl ArchiveSummary {
         }
         let is_linked = match self.increments.last() {
             Some(previous) => (previous.chain, previous.until) == (head.chain, head.from),
-            None => (head.from..=head.until).contains(&self.cluster.begun),
+            None => (head.from..=head.until).contains(&self.cluster.stamp()),
         };
         let mut pairs = self.shards.iter().zip(&ranges);
         if !is_linked
@@ -100,7 +100,7 @@ impl ArchiveSummary {
         }
         for (shard, (_, last)) in self.shards.iter_mut().zip(ranges) {
             if last.index > shard.last.index {
-                (shard.last, shard.last_time) = (last, head.until);
+                (shard.last, shard.last_time) = (last, head.until.time);
             }
         }
         self.increments.files.push((file, head));

@@ -5,7 +5,6 @@
 pub mod increments;
 pub mod tenant;
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufReader, Read};
 use std::os::unix::fs::OpenOptionsExt;
@@ -37,7 +36,7 @@ pub enum RestoreError {
     /// The archive cannot be used.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// The archive does not contain the requested position, time or tenant.
+    /// The archive does not contain the requested time or tenant.
     #[error("{0}")]
     OutOfReach(String),
     /// An increment that was verified cannot be applied.
@@ -90,18 +89,13 @@ pub enum RestorePoint {
     End,
     /// First entry that is later than this time.
     Time(Timestamp),
-    /// Last index of each shard; shards that are not named are restored to their end.
-    Positions(BTreeMap<ShardId, u64>),
 }
 
 impl RestorePoint {
-    fn cut_off(&self, shard: ShardId) -> CutOff {
+    fn cut_off(&self) -> CutOff {
         match self {
             Self::End => CutOff::End,
             Self::Time(latest) => CutOff::Time(*latest),
-            Self::Positions(last) => {
-                last.get(&shard).map_or(CutOff::End, |last| CutOff::Index(*last))
-            }
         }
     }
 }
@@ -115,19 +109,18 @@ impl ArchiveSummary {
 
     /// Returns the latest time to which all shards can be restored.
     pub fn latest(&self) -> Timestamp {
-        self.increments.last().map_or(self.cluster.begun, |last| last.until)
+        self.increments.last().map_or(self.cluster.begun, |last| last.until.time)
     }
 
-    /// Returns the time of the state that a restore reaches; `None` for positions.
-    pub fn reached(&self, restore_point: &RestorePoint) -> Option<Timestamp> {
+    /// Returns the time of the state that a restore reaches.
+    pub fn reached(&self, restore_point: &RestorePoint) -> Timestamp {
         match restore_point {
-            RestorePoint::End => Some(self.latest()),
-            RestorePoint::Time(time) => Some(*time),
-            RestorePoint::Positions(_) => None,
+            RestorePoint::End => self.latest(),
+            RestorePoint::Time(time) => *time,
         }
     }
 
-    /// Checks that the archive contains the requested position or time.
+    /// Checks that the archive contains the requested time.
     pub fn check(&self, restore_point: &RestorePoint) -> Result<(), RestoreError> {
         match restore_point {
             RestorePoint::End => Ok(()),
@@ -143,20 +136,6 @@ impl ArchiveSummary {
                 exact(self.earliest()),
                 self.earliest().unix_ms()
             ))),
-            RestorePoint::Positions(last) => last.iter().try_for_each(|(shard, index)| {
-                let range = self.shards.iter().find(|range| range.shard == *shard);
-                let unknown = || RestoreError::OutOfReach(format!("it has no shard {shard}"));
-                let range = range.ok_or_else(unknown)?;
-                let first = range.first.map_or(0, |first| first.index);
-                if (first..=range.last.index).contains(index) {
-                    Ok(())
-                } else {
-                    Err(RestoreError::OutOfReach(format!(
-                        "of shard {shard} it has the positions {first} to {}",
-                        range.last.index
-                    )))
-                }
-            }),
         }
     }
 }
@@ -318,7 +297,7 @@ fn next_shard(
             }
             Item::Entries(bytes) => {
                 let (head, shard) = current.as_mut().ok_or_else(misplaced)?;
-                let until = restore_point.cut_off(head.shard);
+                let until = restore_point.cut_off();
                 let shard = match shard {
                     Some(shard) => shard,
                     None => shard.insert(target.shard(head.shard, None)?),

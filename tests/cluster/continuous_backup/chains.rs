@@ -4,6 +4,7 @@ use std::fs;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_services::backup_store::BackupName;
 use janua_tests::cluster::Status;
 use janua_tests::command::Janua;
@@ -33,8 +34,9 @@ async fn an_idle_node_writes_only_for_expiries() {
     if is_full_size() {
         tokio::time::sleep(Duration::from_secs(3600)).await;
         let added = store.increments().await.split_off(files.len());
-        let minutes =
-            Vec::from_iter(added.iter().map(|it| it.until.since(it.chain).as_secs() / 60));
+        let minutes = Vec::from_iter(
+            added.iter().map(|it| it.until.time.since(files[0].from.time).as_secs() / 60),
+        );
         println!("an idle hour has increments at these minutes: {minutes:?}");
         // The link for the first administrator expires after 30 minutes.
         assert!(matches!(minutes[..], [] | [29..=31]));
@@ -83,7 +85,7 @@ async fn an_inspection_repairs_a_lost_increment_and_reports_another_cluster() {
     clients.stop().await;
     assert_eq!(node.stop().await, Some(0));
     let increments = store.increments().await;
-    store.replace(increments.iter().find(|name| name.until == lost).unwrap(), None).await;
+    store.replace(increments.iter().find(|name| name.until.time == lost).unwrap(), None).await;
     let check = async || store.command("restore --scheduled latest --check").run().await;
     check().await.expect_failure(1, "is missing");
     node.restart().await;
@@ -93,7 +95,8 @@ async fn an_inspection_repairs_a_lost_increment_and_reports_another_cluster() {
     .await;
 
     assert_eq!(node.stop().await, Some(0));
-    store.replace(BackupName::new([7; 16], now()).as_str(), Some(Vec::new())).await;
+    let stamp = BackupStamp { number: 1, time: now() };
+    store.replace(BackupName::new([7; 16], stamp).as_str(), Some(Vec::new())).await;
     node.restart().await;
     let warns = async || status(&node).await["warnings"].to_string().contains("another cluster");
     wait::until("the status has a warning", async || warns().await.then_some(())).await;
@@ -229,10 +232,11 @@ async fn increments_continue_during_a_dispute_and_its_repair_begins_a_chain() {
 
     let _clients = Clients::start([(&node.api, "default")]);
     let during = store.wait_for_increment().await;
+    let chain = store.increments().await.pop().unwrap().chain;
     cluster.repair(1, 1, Some(1)).run().await.expect_success();
     cluster.node(3).restart().await;
     wait::until("a later chain has an increment", async || {
-        store.increments().await.pop().filter(|last| last.chain > during)
+        store.increments().await.pop().filter(|last| last.chain > chain && last.from.time > during)
     })
     .await;
     cluster.nodes().iter().for_each(Node::kill_9);

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::encryption::Key;
 use janua_base::ids::ShardId;
 use janua_engine::backup::archive::{IncrementHead, Position};
@@ -20,7 +21,7 @@ use super::writes::{Clients, expect_state_of, users};
 
 /// Creates an increment from the end of its predecessor and the new entries of each shard.
 async fn increment(
-    name: IncrementName,
+    head: IncrementHead,
     shards: Vec<(Position, Option<LogPage>)>,
     key: &RecoveryKey,
     cluster_key: [u8; 32],
@@ -36,8 +37,6 @@ async fn increment(
         }
         sender.send(PartChunk::End).await.ok().unwrap();
     }
-    let IncrementName { cluster, chain, until, from } = name;
-    let head = IncrementHead { cluster, data_version: 2, chain, from, until };
     let to = key.recipient().unwrap();
     let signer = Signer::of(&Key::new(cluster_key)).unwrap();
     let random = (&SystemClock::default() as &dyn Clock).random();
@@ -59,7 +58,7 @@ async fn a_missing_cut_edited_or_replaced_increment_fails_the_restore_before_it_
     let covered = store.wait_for_increment().await;
     let later = async || {
         let mut files = store.increments().await;
-        files.retain(|file| file.from >= covered);
+        files.retain(|file| file.from.time >= covered);
         (files.len() >= 2).then_some(files)
     };
     let files = wait::until("two further increments exist", later).await;
@@ -72,12 +71,15 @@ async fn a_missing_cut_edited_or_replaced_increment_fails_the_restore_before_it_
     let mut edited = whole.clone();
     edited[whole.len() / 2] ^= 1;
     let key = store.key.get().unwrap().parse().unwrap();
-    let remedy = format!("the last moment that --at can reach is {}", exact(name.from));
+    let IncrementName { cluster, chain, until, from, .. } = name;
+    let head = IncrementHead { cluster, data_version: 2, chain, from, until };
+    let remedy = format!("the last moment that --at can reach is {}", exact(name.from.time));
     for (content, problem) in [
         (Some(whole[..whole.len() - 1].to_vec()), "cut short"),
+        (Some(Vec::new()), ".increment: it is"),
         (Some(edited), "damaged"),
         (Some(store.read(files[1]).await), "another increment"),
-        (Some(increment(name, Vec::new(), &key, [7; 32]).await), "its signature is invalid"),
+        (Some(increment(head, Vec::new(), &key, [7; 32]).await), "its signature is invalid"),
         (None, "is missing"),
     ] {
         store.replace(name, content).await;
@@ -85,14 +87,14 @@ async fn a_missing_cut_edited_or_replaced_increment_fails_the_restore_before_it_
         failed.expect_failure(1, problem).expect_failure(1, &remedy);
         assert!(!restored.exists(), "{problem}");
     }
-    store.restore(Some(name.from), &restored).run().await.expect_success();
-    expect_state_of(name.from, &writes, &restored).await;
+    store.restore(Some(name.from.time), &restored).run().await.expect_success();
+    expect_state_of(name.from.time, &writes, &restored).await;
 
     // A name, or a file, has no increments unless --at needs them.
     let backup = store.list().await["backups"][0]["name"].as_str().unwrap().to_owned();
     let alone = store.command(&format!("restore --check --json --scheduled {backup}")).run().await;
     assert_eq!(alone.expect_success().event("checked")["increments"], 0);
-    let late = format!("restore --check --at {}", exact(name.from));
+    let late = format!("restore --check --at {}", exact(name.from.time));
     let of_file = store.command(&late).and(store.download(&backup).await).run().await;
     of_file.expect_failure(1, "the last moment that --at can reach");
     store.command(&format!("{late} --scheduled {backup}")).run().await.expect_success();
@@ -119,15 +121,17 @@ async fn many_increments_are_restored() {
     let newest = list["backups"].as_array().unwrap().last().unwrap()["name"].as_str().unwrap();
     let backup = inspect(&store.download(newest).await, &key).unwrap();
     let cluster = backup.cluster.cluster;
-    let chain = backup.cluster.begun;
+    let chain = backup.cluster.number;
     let shards = audit::open(&node.data_dir()).await;
     let mut end = backup.shards[1].last;
-    let mut from = chain;
+    let mut from = backup.cluster.stamp();
     let page = |index| shards.shard(ShardId(1)).log_page(index, index).unwrap();
     while let next @ LogPage::Entries { last, .. } = page(end.index + 1) {
-        let name = IncrementName { cluster, chain, until: from.after_ms(1), from };
+        let until = BackupStamp { time: from.time.after_ms(1), ..from };
+        let head = IncrementHead { cluster, data_version: 2, chain, from, until };
         let parts = vec![(backup.shards[0].last, None), (end, Some(next))];
-        let content = increment(name, parts, &key, backup.cluster.key).await;
+        let content = increment(head, parts, &key, backup.cluster.key).await;
+        let name = IncrementName::new(cluster, chain, from, until, &content);
         store.replace(name, Some(content)).await;
         (end, from) = (last, name.until);
     }

@@ -6,6 +6,7 @@
 mod chains;
 mod files;
 mod losses;
+mod order;
 mod outages;
 mod writes;
 

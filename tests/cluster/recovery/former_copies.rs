@@ -276,15 +276,15 @@ async fn a_backup_fails_once_its_reader_has_stalled_for_five_minutes() {
 async fn a_restore_whose_target_precedes_a_move_continues_with_the_former_copy() {
     let scene = Scene::of(1).await;
     let node = scene.node();
-    let backup = Backup::of(node, node.directory()).await;
+    let earlier = Backup::of(node, node.directory()).await;
+    let backup = Backup { file: node.directory().join("later"), key: earlier.key.clone() };
     let setup = Node::prepare().with("cluster.shards", 3);
-    let checked = backup.restore(&setup.data_dir()).and("--check").run().await;
-    let before = format!("{TARGET}:{}", checked.event("checked")["shards"][2]["last"]);
     Tenant::create(node, "later", TARGET).await;
     scene.move_to(TARGET).await;
     fs::write(&backup.file, scene.start_download().await.bytes().await.unwrap()).unwrap();
 
-    backup.restore(&setup.data_dir()).and("--at").and(before).run().await.expect_success();
+    backup.take_shards_from(&earlier, &[TARGET as usize]);
+    backup.restore(&setup.data_dir()).run().await.expect_success();
     let restored = setup.start().await;
     scene.acme.log_in(&restored).await.expect_ok(200);
     scene.acme.me(&restored).await.expect_http(401);

@@ -150,18 +150,17 @@ async fn a_restore_continues_with_the_target_of_a_move_that_source_and_registry_
     let Scene { cluster, moved, .. } = Scene::of(1, &[]).await;
     let node = cluster.node(1);
     let setup = Node::prepare().with("cluster.shards", cluster.shards());
-    let backup = Backup::of(node, node.directory()).await;
-    let checked = backup.restore(&setup.data_dir()).and("--check").run().await.event("checked");
-    let before = format!("0:{},1:{}", checked["shards"][0]["last"], checked["shards"][1]["last"]);
+    let earlier = Backup::of(node, node.directory()).await;
     Janua::command(["tenant", "move", "moved", "--shard", "2"])
         .against(node)
         .run()
         .await
         .expect_success();
     moved.post(node, "/auth/register", "bob").await.expect_ok(201);
-    let backup = Backup { file: node.directory().join("later"), ..backup };
+    let backup = Backup { file: node.directory().join("later"), key: earlier.key.clone() };
     Janua::command(["backup"]).and(&backup.file).against(node).run().await.expect_success();
 
-    backup.restore(&setup.data_dir()).and("--at").and(before).run().await.expect_success();
+    backup.take_shards_from(&earlier, &[0, 1]);
+    backup.restore(&setup.data_dir()).run().await.expect_success();
     moved.post(&setup.start().await, "/auth/login", "bob").await.expect_ok(200);
 }

@@ -79,9 +79,7 @@ pub async fn run(options: &Options) -> bool {
     if let Some(path) = &options.program {
         program::substitute(Some(Box::leak(path.canonicalize().expect("a program").into())));
     }
-    // The systemd unit and the container image set this variable too.
-    let setup =
-        || Node::prepare().with_fault_injection().with_variable("MIMALLOC_PURGE_DELAY", "0");
+    let setup = || Node::prepare().with_fault_injection();
     let cluster = Cluster::with_setup(2, SHARDS, Box::new(setup)).await;
     let leader = cluster.node(1);
     let users = 3 * options.logins;

@@ -1,11 +1,11 @@
 //! Backups in a bucket of an S3-compatible service. `rusty-s3` signs the requests and reads the responses.
 //!
-//! Decision: every upload has parts, because the size of a backup is unknown until its end.
+//! Decision: the upload of every backup has parts, because its size is unknown until its end.
 
 use std::path::Path;
 use std::time::Duration;
 
-use futures::StreamExt;
+use futures::{StreamExt, stream};
 use reqwest::header::{CONTENT_LENGTH, ETAG};
 use reqwest::{Method, Response};
 use rusty_s3::actions::{CreateMultipartUpload, ListObjectsV2};
@@ -109,6 +109,18 @@ impl Bucket {
             drop(self.send(Method::DELETE, url, &[]).await);
         }
         uploaded
+    }
+
+    /// Writes a file with one request, unless it is larger than a part.
+    pub(super) async fn put_bytes(&self, name: &str, content: &[u8]) -> Result<(), StoreError> {
+        if content.len() > self.part_bytes {
+            let parts = content.chunks(self.part_bytes).map(<[u8]>::to_vec).map(Ok);
+            return self.put(name, stream::iter(parts).boxed()).await;
+        }
+        let key = self.key(name);
+        let credentials = self.credentials().await?;
+        let url = self.bucket.put_object(Some(&credentials), &key).sign(SIGNED_FOR);
+        self.send(Method::PUT, url, content).await.map(drop)
     }
 
     async fn upload(

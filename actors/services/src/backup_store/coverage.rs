@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::timestamp::Timestamp;
 
 use super::{BackupName, IncrementName};
@@ -41,8 +42,8 @@ impl FromIterator<IncrementName> for IncrementIndex {
 /// True if an increment has the first entries after a backup.
 ///
 /// Invariant: an increment that ends before the start of a backup has no entry that the backup lacks.
-fn follows_backup(name: &IncrementName, begun: Timestamp) -> bool {
-    name.from < begun && begun <= name.until || name.from == name.chain && name.chain == begun
+fn follows_backup(name: &IncrementName, begun: BackupStamp) -> bool {
+    name.from < begun && begun <= name.until || name.from == begun && name.chain == begun.number
 }
 
 impl IncrementIndex {
@@ -58,15 +59,15 @@ impl IncrementIndex {
     }
 
     /// The increments that may follow a backup: those of the last chain that has begun with it or before it.
-    fn after(&self, cluster: [u8; 16], begun: Timestamp) -> &[IncrementName] {
+    fn after(&self, cluster: [u8; 16], begun: BackupStamp) -> &[IncrementName] {
         let names = self.of_cluster(cluster);
-        let names = &names[..names.partition_point(|name| name.chain <= begun)];
+        let names = &names[..names.partition_point(|name| name.chain <= begun.number)];
         let Some(last) = names.last() else { return names };
         &names[names.partition_point(|name| (name.chain, name.until) < (last.chain, begun))..]
     }
 
     /// Finds the increments from a backup to a moment, or as far as they lead.
-    pub fn path(&self, cluster: [u8; 16], begun: Timestamp, moment: Timestamp) -> IncrementPath {
+    pub fn path(&self, cluster: [u8; 16], begun: BackupStamp, moment: Timestamp) -> IncrementPath {
         let mut reached = BTreeMap::new();
         let mut orphan = None;
         for name in self.after(cluster, begun) {
@@ -76,7 +77,7 @@ impl IncrementIndex {
             }
             reached.insert(name.until, *name);
             orphan = None;
-            if name.until >= moment {
+            if name.until.time >= moment {
                 break;
             }
         }
@@ -93,7 +94,7 @@ impl IncrementIndex {
     /// an old disk image leaves them.
     ///
     /// Decision: one such increment does not count, because an election or a crash can leave it without any loss.
-    pub fn abandoned_end(&self, cluster: [u8; 16], begun: Timestamp) -> Option<Timestamp> {
+    pub fn abandoned_end(&self, cluster: [u8; 16], begun: BackupStamp) -> Option<Timestamp> {
         let IncrementPath { names, orphan: None } = self.path(cluster, begun, Timestamp::MAX)
         else {
             return None;
@@ -101,20 +102,24 @@ impl IncrementIndex {
         let others =
             self.after(cluster, begun).iter().filter(|it| names.binary_search(it).is_err());
         let ends: BTreeSet<_> = others.clone().map(|name| name.until).collect();
-        others.filter(|name| ends.contains(&name.from)).map(|name| name.until).max()
+        others.filter(|name| ends.contains(&name.from)).map(|name| name.until.time).max()
     }
 
-    /// Returns the ranges that begin with these backups, by cluster and time.
+    /// Returns the ranges that begin with these backups, by cluster and number.
     pub fn ranges<'a>(&self, backups: impl Iterator<Item = &'a BackupName>) -> Vec<CoveredRange> {
-        let mut origins: Vec<_> = backups.filter_map(BackupName::origin).collect();
+        let mut origins: Vec<_> = backups.map(|name| (name.cluster(), name.stamp())).collect();
         origins.sort_unstable();
         let mut ranges = Vec::<CoveredRange>::new();
-        for (at, &(cluster, from)) in origins.iter().enumerate() {
-            // The next backup continues the range from its own start.
-            let next = origins.get(at + 1).filter(|(other, _)| *other == cluster);
-            let path = self.path(cluster, from, next.map_or(Timestamp::MAX, |(_, next)| *next));
-            let until = path.names.last().map_or(from, |last| last.until);
-            match ranges.last_mut().filter(|last| last.cluster == cluster && last.until >= from) {
+        for (at, &(cluster, begun)) in origins.iter().enumerate() {
+            let from = begun.time;
+            // The next backup continues the range from its own start, unless the time was set back.
+            let next =
+                origins.get(at + 1).filter(|(other, next)| *other == cluster && next.time >= from);
+            let path =
+                self.path(cluster, begun, next.map_or(Timestamp::MAX, |(_, next)| next.time));
+            let until = path.names.last().map_or(from, |last| last.until.time.max(from));
+            let has_start = |last: &CoveredRange| (last.from..=last.until).contains(&from);
+            match ranges.last_mut().filter(|last| last.cluster == cluster && has_start(last)) {
                 Some(last) => last.until = last.until.max(until),
                 None => ranges.push(CoveredRange { cluster, from, until }),
             }
@@ -129,27 +134,57 @@ mod tests {
 
     const CLUSTER: [u8; 16] = [1; 16];
 
+    fn stamp(number: u64, ms: u64) -> BackupStamp {
+        BackupStamp { number, time: Timestamp::from_unix_ms(ms) }
+    }
+
+    /// Returns the stamp of a time under a right clock, where numbers and times have the same order.
+    fn at(ms: u64) -> BackupStamp {
+        stamp(ms, ms)
+    }
+
     /// Creates increments from their chain, start and end.
     fn index(times: impl IntoIterator<Item = [u64; 3]>) -> IncrementIndex {
-        let name = |times: [u64; 3]| {
-            let [chain, from, until] = times.map(Timestamp::from_unix_ms);
-            IncrementName { cluster: CLUSTER, chain, until, from }
+        let name = |[chain, from, until]: [u64; 3]| {
+            IncrementName::new(CLUSTER, chain, at(from), at(until), &[])
         };
         times.into_iter().map(name).collect()
     }
 
     /// Returns the ends of the increments of a path, and that of its orphan.
     fn path(index: &IncrementIndex, begun: u64, moment: u64) -> (Vec<u64>, Option<u64>) {
-        let [begun, moment] = [begun, moment].map(Timestamp::from_unix_ms);
-        let path = index.path(CLUSTER, begun, moment);
-        let end = |one: IncrementName| one.until.unix_ms();
+        let path = index.path(CLUSTER, at(begun), Timestamp::from_unix_ms(moment));
+        let end = |one: IncrementName| one.until.time.unix_ms();
         (path.names.into_iter().map(end).collect(), path.orphan.map(end))
     }
 
     fn ranges(index: &IncrementIndex, backups: &[u64]) -> Vec<[u64; 2]> {
-        let name = |ms: &u64| BackupName::new(CLUSTER, Timestamp::from_unix_ms(*ms));
-        let ranges = index.ranges(Vec::from_iter(backups.iter().map(name)).iter());
+        ranges_from(index, backups.iter().copied().map(at))
+    }
+
+    fn ranges_from(
+        index: &IncrementIndex,
+        backups: impl IntoIterator<Item = BackupStamp>,
+    ) -> Vec<[u64; 2]> {
+        let names = backups.into_iter().map(|stamp| BackupName::new(CLUSTER, stamp));
+        let ranges = index.ranges(Vec::from_iter(names).iter());
         ranges.iter().map(|range| [range.from, range.until].map(Timestamp::unix_ms)).collect()
+    }
+
+    #[test]
+    fn increments_from_a_wrong_clock_follow_no_later_backup() {
+        let name = |chain, from, until| IncrementName::new(CLUSTER, chain, from, until, &[]);
+        let ahead = [name(1, stamp(1, 5), stamp(1, 900)), name(1, stamp(1, 900), stamp(2, 910))];
+        let corrected = stamp(3, 20);
+        let index = IncrementIndex::from_iter(ahead);
+        assert_eq!(index.path(CLUSTER, corrected, Timestamp::MAX), IncrementPath::default());
+
+        let next = name(3, corrected, stamp(3, 30));
+        let index = IncrementIndex::from_iter(ahead.into_iter().chain([next]));
+        assert_eq!(index.path(CLUSTER, corrected, Timestamp::MAX).names, [next]);
+        let backups = [stamp(1, 5), stamp(2, 905), corrected];
+        assert_eq!(ranges_from(&index, backups), [[5, 910]]);
+        assert_eq!(ranges_from(&index, [stamp(2, 905), corrected]), [[905, 910], [20, 30]]);
     }
 
     #[test]
@@ -164,8 +199,7 @@ mod tests {
     #[test]
     fn two_increments_beside_the_path_are_abandoned() {
         let end = |times: &[[u64; 3]]| {
-            let end =
-                index(times.iter().copied()).abandoned_end(CLUSTER, Timestamp::from_unix_ms(5));
+            let end = index(times.iter().copied()).abandoned_end(CLUSTER, at(5));
             end.map(Timestamp::unix_ms)
         };
         assert_eq!(end(&[[5, 5, 10], [5, 10, 20], [5, 20, 30], [5, 10, 40]]), Some(30));

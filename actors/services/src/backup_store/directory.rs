@@ -5,6 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use futures::StreamExt;
+use janua_base::task;
 use tokio::fs::{self, DirBuilder, File, OpenOptions};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -59,7 +60,7 @@ pub(super) async fn remove_partial_files(
     own: &BackupName,
 ) -> Result<(), StoreError> {
     let mut result = Ok(());
-    for (file, _) in list(directory).await? {
+    for (file, _) in list(directory, PREFIX).await? {
         let name = file.strip_suffix(PARTIAL).and_then(BackupName::parse);
         if name.is_some_and(|name| name.precedes(own)) {
             result = result.and(remove(directory, &file).await);
@@ -78,17 +79,25 @@ pub(super) async fn names(directory: &Path, start: &str) -> Result<Vec<String>, 
     Ok(names)
 }
 
-/// Lists the names and sizes of the backups, also of incomplete ones.
-pub(super) async fn list(directory: &Path) -> Result<Vec<(String, u64)>, StoreError> {
-    let mut files = Vec::new();
-    for name in names(directory, PREFIX).await? {
-        if let Ok(metadata) = fs::metadata(directory.join(&name)).await
-            && metadata.is_file()
-        {
-            files.push((name, metadata.len()));
-        }
+/// Lists the names and sizes of the files whose names begin with `start`, also of incomplete ones.
+pub(super) async fn list(directory: &Path, start: &str) -> Result<Vec<(String, u64)>, StoreError> {
+    let names = names(directory, start).await?;
+    let directory = directory.to_owned();
+    let with_size = move |name: String| {
+        let metadata = directory.join(&name).metadata().ok()?;
+        metadata.is_file().then_some((name, metadata.len()))
+    };
+    let files = task::named("backup")
+        .spawn_blocking(move || names.into_iter().filter_map(with_size).collect());
+    files.await.map_err(|error| StoreError(error.to_string()))
+}
+
+pub(super) async fn size(path: &Path) -> Result<Option<u64>, StoreError> {
+    match fs::metadata(path).await {
+        Ok(metadata) => Ok(Some(metadata.len())),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(failure(path)(error)),
     }
-    Ok(files)
 }
 
 pub(super) async fn read_start(path: &Path, length: usize) -> Result<Vec<u8>, StoreError> {

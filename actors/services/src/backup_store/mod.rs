@@ -62,25 +62,27 @@ impl BackupStore {
         }
     }
 
-    /// True if the store has a file with this name.
-    pub async fn contains(&self, name: &str) -> Result<bool, StoreError> {
+    /// Returns the size of a file in bytes, if the store has it.
+    pub async fn size(&self, name: &str) -> Result<Option<u64>, StoreError> {
         match self {
-            Self::Directory(directory) => {
-                let path = directory.join(name);
-                tokio::fs::try_exists(&path).await.map_err(directory::failure(&path))
-            }
+            Self::Directory(directory) => directory::size(&directory.join(name)).await,
             Self::Bucket(bucket) => {
-                Ok(bucket.list(name).await?.iter().any(|(found, _)| found == name))
+                let files = bucket.list(name).await?;
+                Ok(files.into_iter().find(|(found, _)| found == name).map(|(_, bytes)| bytes))
             }
         }
     }
 
-    /// Lists the backups of all clusters with their sizes in bytes, sorted by name.
+    async fn files(&self, start: &str) -> Result<Vec<(String, u64)>, StoreError> {
+        match self {
+            Self::Directory(directory) => directory::list(directory, start).await,
+            Self::Bucket(bucket) => bucket.list(start).await,
+        }
+    }
+
+    /// Lists the backups of all clusters with their sizes in bytes, sorted by their stamps.
     pub async fn list(&self) -> Result<Vec<(BackupName, u64)>, StoreError> {
-        let files = match self {
-            Self::Directory(directory) => directory::list(directory).await?,
-            Self::Bucket(bucket) => bucket.list(name::PREFIX).await?,
-        };
+        let files = self.files(name::PREFIX).await?;
         let backup = |(name, bytes): (String, u64)| Some((BackupName::parse(&name)?, bytes));
         let mut backups: Vec<_> = files.into_iter().filter_map(backup).collect();
         backups.sort();
@@ -117,13 +119,11 @@ impl BackupStore {
         }
     }
 
-    /// Reads a whole backup, and passes each chunk to `visit`.
-    pub async fn read(&self, name: &BackupName, visit: Visit<'_>) -> Result<(), StoreError> {
+    /// Reads a whole file, and passes each chunk to `visit`.
+    pub async fn read(&self, name: &str, visit: Visit<'_>) -> Result<(), StoreError> {
         match self {
-            Self::Directory(directory) => {
-                directory::read(&directory.join(name.as_str()), visit).await
-            }
-            Self::Bucket(bucket) => bucket.read(name.as_str(), visit).await,
+            Self::Directory(directory) => directory::read(&directory.join(name), visit).await,
+            Self::Bucket(bucket) => bucket.read(name, visit).await,
         }
     }
 

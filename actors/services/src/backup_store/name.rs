@@ -1,11 +1,10 @@
-//! Names of scheduled backups, such as `janua-20260115T103000.000Z-5b3f….backup`. They sort by time.
+//! Names of scheduled backups, such as `janua-20260115T103000.000Z-00000042-5b3f….backup`.
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::timestamp::Timestamp;
 
 pub(super) const PREFIX: &str = "janua-";
 const SUFFIX: &str = ".backup";
-/// Form of the time; `0` stands for a digit.
-const TIME: &str = "00000000T000000.000Z";
 
 pub(super) fn format_time(time: Timestamp) -> String {
     let seconds = time.to_string().replace(['-', ':', 'Z'], "");
@@ -21,40 +20,53 @@ pub(super) fn parse_time(text: &str) -> Option<Timestamp> {
     format!("{year}-{month}-{day_and_hour}:{minute}:{second}").parse().ok()
 }
 
-pub(super) fn parse_cluster(text: &str) -> Option<[u8; 16]> {
+/// Parses 32 hexadecimal digits.
+pub(super) fn parse_id(text: &str) -> Option<[u8; 16]> {
     u128::from_str_radix(text, 16).ok().map(u128::to_be_bytes)
 }
 
-/// Name of a backup, with its start and its cluster.
+/// Name of a backup: `janua-TIME-NUMBER-CLUSTER.backup`. Names sort by their stamps.
+///
+/// Decision: the name repeats the number in the signed head, because a node cannot read backups. An operator who puts a
+/// file into the store may leave the number out. It is then 0.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct BackupName(String);
+pub struct BackupName {
+    stamp: BackupStamp,
+    cluster: [u8; 16],
+    text: String,
+}
 
 impl BackupName {
     /// Creates the name of a new backup.
-    pub fn new(cluster: [u8; 16], started: Timestamp) -> Self {
-        let time = format_time(started);
-        let cluster = u128::from_be_bytes(cluster);
-        Self(format!("{PREFIX}{time}-{cluster:032x}{SUFFIX}"))
+    pub fn new(cluster: [u8; 16], stamp: BackupStamp) -> Self {
+        let time = format_time(stamp.time);
+        let number =
+            if stamp.number == 0 { String::new() } else { format!("-{:08}", stamp.number) };
+        let text = format!("{PREFIX}{time}{number}-{:032x}{SUFFIX}", u128::from_be_bytes(cluster));
+        Self { stamp, cluster, text }
     }
 
     /// Accepts exactly the names that `new` creates.
     pub fn parse(text: &str) -> Option<Self> {
-        let (time, cluster) = text.strip_prefix(PREFIX)?.strip_suffix(SUFFIX)?.split_once('-')?;
-        let is_time = time.replace(|letter: char| letter.is_ascii_digit(), "0") == TIME;
-        let is_cluster =
-            cluster.len() == 32 && cluster.bytes().all(|byte| byte.is_ascii_hexdigit());
-        (is_time && is_cluster).then(|| Self(text.into()))
+        let (stamp, cluster) = text.strip_prefix(PREFIX)?.strip_suffix(SUFFIX)?.rsplit_once('-')?;
+        let (time, number) = stamp.split_once('-').unwrap_or((stamp, "0"));
+        let stamp = BackupStamp { number: number.parse().ok()?, time: parse_time(time)? };
+        Some(Self::new(parse_id(cluster)?, stamp)).filter(|name| name.text == text)
     }
 
     /// The name of the file.
     pub fn as_str(&self) -> &str {
-        &self.0
+        &self.text
     }
 
-    /// The cluster and the start that the name states.
-    pub fn origin(&self) -> Option<([u8; 16], Timestamp)> {
-        let (time, cluster) = self.0.strip_prefix(PREFIX)?.strip_suffix(SUFFIX)?.split_once('-')?;
-        parse_cluster(cluster).zip(parse_time(time))
+    /// The cluster that the name states.
+    pub fn cluster(&self) -> [u8; 16] {
+        self.cluster
+    }
+
+    /// The number and the start that the name states.
+    pub fn stamp(&self) -> BackupStamp {
+        self.stamp
     }
 
     /// True if a path or a URL names a backup of this cluster.
@@ -62,8 +74,16 @@ impl BackupName {
         location.ends_with(&format!("-{:032x}{SUFFIX}", u128::from_be_bytes(cluster)))
     }
 
+    /// True if the name has a lower number than a stamp. The time decides only for a name without a number.
+    pub fn is_before(&self, other: BackupStamp) -> bool {
+        match self.stamp.number {
+            0 => self.stamp.time < other.time,
+            number => number < other.number,
+        }
+    }
+
     /// True for an earlier backup of the same cluster.
     pub(super) fn precedes(&self, other: &Self) -> bool {
-        self < other && self.0.rsplit('-').next() == other.0.rsplit('-').next()
+        self.cluster == other.cluster && self.is_before(other.stamp)
     }
 }

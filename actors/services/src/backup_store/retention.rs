@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::timestamp::Timestamp;
 
 use super::{BackupName, BackupStore, StoreError, directory};
@@ -12,8 +13,8 @@ use super::{BackupName, BackupStore, StoreError, directory};
 /// The rule for the backups that a cluster keeps. Files of other clusters and other programs always stay.
 pub struct BackupRetention {
     pub cluster: [u8; 16],
-    /// Times of the backups that the cluster has recorded, newest first. No other file counts for `keep`.
-    pub written: Vec<Timestamp>,
+    /// Stamps of the backups that the cluster has recorded, newest first. No other file counts for `keep`.
+    pub written: Vec<BackupStamp>,
     /// Number of backups that stay, apart from extra ones.
     pub keep: usize,
     /// Minimum time between two backups that count.
@@ -23,30 +24,32 @@ pub struct BackupRetention {
 }
 
 impl BackupRetention {
-    fn name(&self, time: Timestamp) -> BackupName {
-        BackupName::new(self.cluster, time)
+    fn name(&self, stamp: BackupStamp) -> BackupName {
+        BackupName::new(self.cluster, stamp)
     }
 
     /// Returns the number of the newest backups that stay; `None` if fewer than `keep` count.
-    fn kept_length(&self, times: &[Timestamp]) -> Option<usize> {
-        let mut counted: Vec<_> = times.iter().copied().enumerate().rev().collect();
+    fn kept_length(&self, stamps: &[BackupStamp]) -> Option<usize> {
+        let mut counted: Vec<_> = stamps.iter().map(|stamp| stamp.time).enumerate().rev().collect();
         counted.dedup_by(|(_, time), (_, previous)| time.distance(*previous) < self.interval);
         let (oldest, _) = counted.get(counted.len().checked_sub(self.keep)?)?;
         Some(oldest + 1)
     }
 
     fn outdated(&self, stored: &BTreeSet<BackupName>) -> BTreeSet<BackupName> {
-        let mut times = self.written.clone();
-        times.retain(|time| stored.contains(&self.name(*time)));
-        let Some(length) = self.kept_length(&times) else { return BTreeSet::new() };
-        let own: Vec<_> = times.into_iter().map(|time| self.name(time)).collect();
+        let mut stamps = self.written.clone();
+        stamps.retain(|stamp| stored.contains(&self.name(*stamp)));
+        let Some(length) = self.kept_length(&stamps) else { return BTreeSet::new() };
+        let own: Vec<_> = stamps.into_iter().map(|stamp| self.name(stamp)).collect();
         let (kept, surplus) = own.split_at(length);
         let Some(oldest) = kept.iter().min() else { return BTreeSet::new() };
         // The record does not reach back for ever.
         let older = stored.iter().filter(|name| name.precedes(oldest));
         let mut outdated: BTreeSet<_> = older.chain(surplus).cloned().collect();
-        for start in self.disputes.iter().map(|time| self.name(*time)) {
-            let spared = own.iter().chain(stored.iter().rev()).find(|name| name.precedes(&start));
+        for start in &self.disputes {
+            let is_earlier =
+                |name: &&BackupName| name.cluster() == self.cluster && name.stamp().time < *start;
+            let spared = own.iter().chain(stored.iter().rev()).find(is_earlier);
             outdated.retain(|name| Some(name) != spared);
         }
         outdated
@@ -86,15 +89,37 @@ mod tests {
     fn retention(keep: usize, written_ms: &[u64]) -> BackupRetention {
         BackupRetention {
             cluster: [1; 16],
-            written: written_ms.iter().copied().map(Timestamp::from_unix_ms).collect(),
+            written: written_ms.iter().copied().map(at).collect(),
             keep,
             interval: Duration::from_millis(10),
             disputes: Vec::new(),
         }
     }
 
+    fn stamp(number: u64, ms: u64) -> BackupStamp {
+        BackupStamp { number, time: Timestamp::from_unix_ms(ms) }
+    }
+
+    /// Returns the stamp of a time under a right clock, where numbers and times have the same order.
+    fn at(ms: u64) -> BackupStamp {
+        stamp(ms + 1, ms)
+    }
+
     fn name_at(ms: u64) -> BackupName {
-        BackupName::new([1; 16], Timestamp::from_unix_ms(ms))
+        BackupName::new([1; 16], at(ms))
+    }
+
+    #[test]
+    fn the_number_and_not_the_time_makes_a_backup_outdated() {
+        // The clock was ahead for the first backup, and behind for the last. The record no longer has the first one.
+        let stamps = [stamp(1, 900), stamp(2, 100), stamp(3, 110), stamp(4, 5)];
+        let names = stamps.map(|stamp| BackupName::new([1; 16], stamp));
+        let others =
+            [BackupName::new([2; 16], stamp(1, 1)), BackupName::new([1; 16], stamp(0, 900))];
+        let stored = names.iter().chain(&others).cloned().collect();
+        let written = stamps[1..].iter().rev().copied().collect();
+        let outdated = BackupRetention { written, ..retention(2, &[]) }.outdated(&stored);
+        assert_eq!(Vec::from_iter(outdated), &names[..2]);
     }
 
     #[test]
@@ -129,9 +154,7 @@ mod tests {
     async fn a_directory_loses_only_old_backups_of_the_same_cluster() {
         let directory = tempfile::tempdir().expect("a directory");
         let store = BackupStore::Directory(directory.path().into());
-        let name = |cluster: u8, second: u64| {
-            BackupName::new([cluster; 16], Timestamp::from_unix_ms(second * 1000))
-        };
+        let name = |cluster: u8, second: u64| BackupName::new([cluster; 16], at(second * 1000));
         let content = || stream::iter([Ok(vec![1, 2]), Ok(vec![3])]);
         let foreign = ["notes.txt".to_owned(), format!("{}.copy", name(1, 1).as_str())];
         let abandoned = format!("{}.partial", name(1, 0).as_str());

@@ -104,7 +104,9 @@ impl BackupRecords {
     /// The first backup of a chain without increments, if it runs or has failed.
     pub fn incomplete_start(&self, chain: &BackupChain) -> Option<&Backup> {
         let first = self.history.backups.iter().find(|backup| backup.id == chain.backup);
-        first.filter(|first| chain.from.is_none() && (first.end.is_none() || first.has_failed()))
+        first.filter(|first| {
+            chain.last_increment.is_none() && (first.end.is_none() || first.has_failed())
+        })
     }
 }
 

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use futures::{StreamExt, stream};
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::ids::TenantNumber;
-use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::{IncrementHead, Position};
 use janua_engine::backup::{Archive, FirstWrite, PartChunk};
 use janua_services::backup_store::{BackupName, BackupStore, IncrementName, StoreError};
@@ -29,6 +28,8 @@ const MAX_SKEW: Duration = Duration::from_secs(60);
 const TRIES: usize = 3;
 /// Number of pages that wait for the writer of the archive.
 const WAITING: usize = 2;
+/// Maximum size of an increment. It is in memory before its upload, because its name has its size and its digest.
+const MAX_BYTES: usize = 64 << 20;
 
 /// Reason why no increment was written.
 enum Failure {
@@ -51,9 +52,9 @@ impl From<StoreError> for Failure {
     }
 }
 
-/// Positions in all shards that cover the writes that were acknowledged before a time.
+/// Positions in all shards that cover the writes that were acknowledged before the time of a stamp.
 struct Cut {
-    time: Timestamp,
+    stamp: BackupStamp,
     positions: Vec<Position>,
 }
 
@@ -61,13 +62,32 @@ fn stored_form(positions: &[Position]) -> Vec<(u64, u64)> {
     positions.iter().map(|position| (position.term, position.index)).collect()
 }
 
-fn last_file(cluster: [u8; 16], chain: &BackupChain) -> String {
-    match chain.from {
-        Some(from) => {
-            IncrementName { cluster, chain: chain.begun, until: chain.until, from }.to_string()
-        }
-        None => BackupName::new(cluster, chain.begun).as_str().into(),
+/// Checks that the store has the last file of a chain. An increment must also have the size in its name.
+async fn require_last_file(
+    store: &BackupStore,
+    cluster: [u8; 16],
+    chain: &BackupChain,
+) -> Result<(), Failure> {
+    let first = || BackupName::new(cluster, chain.until).as_str().to_owned();
+    let file = chain.last_increment.clone().unwrap_or_else(first);
+    let expected = IncrementName::parse(&file).map(|name| name.bytes);
+    let size = store.size(&file).await?;
+    if size.is_some_and(|size| expected.is_none_or(|expected| size == expected)) {
+        return Ok(());
     }
+    Err(Failure::Gap(format!("{} is missing or incomplete", store.location(&file))))
+}
+
+/// Reads an increment into memory.
+async fn collect(mut archive: Archive) -> Result<Vec<u8>, Failure> {
+    let mut content = Vec::new();
+    while let Some(chunk) = archive.next().await {
+        content.extend(chunk.map_err(|error| StoreError(error.to_string()))?);
+        if content.len() > MAX_BYTES {
+            return Err(Failure::Gap("the new entries are too large for an increment".into()));
+        }
+    }
+    Ok(content)
 }
 
 /// Checks whether the store has any backup of a chain. It lists the backups only if it lacks the newest one.
@@ -77,38 +97,46 @@ async fn has_backup(
     chain: &BackupChain,
 ) -> Result<bool, StoreError> {
     if let Some(newest) = records.history.scheduled.first()
-        && store.contains(BackupName::new(records.cluster, *newest).as_str()).await?
+        && store.size(BackupName::new(records.cluster, *newest).as_str()).await?.is_some()
     {
         return Ok(true);
     }
-    let is_of_chain = |(cluster, begun)| cluster == records.cluster && begun >= chain.begun;
-    Ok(store.list().await?.iter().any(|(name, _)| name.origin().is_some_and(is_of_chain)))
+    let is_of_chain = |name: &BackupName| {
+        name.cluster() == records.cluster && name.stamp().number >= chain.number
+    };
+    Ok(store.names().await?.iter().any(is_of_chain))
 }
 
 impl ClusterBackups<'_> {
     /// Prepares the chain that begins with the next backup, unless there is a usable one. The caller adds its id.
+    /// If the store is ahead of the cluster, no chain is usable.
     ///
     /// Invariant: the positions are read before those of the backup, so the first increment leaves no gap.
     pub(super) async fn prepare_chain(
         self,
-        begun: Timestamp,
+        begun: BackupStamp,
         key_fingerprint: String,
+        is_store_ahead: bool,
     ) -> Option<BackupChain> {
-        let records = self.records().filter(|records| self.new_chain_delay(records).is_some())?;
+        let records = self.records()?;
+        self.active_continuous(&records)?;
+        if !is_store_ahead && self.usable_chain(&records).is_some() {
+            return None;
+        }
         let repairs = self.repairs();
         let lacking_since = self.oldest_lacking(&records);
         // The backup reports a shard that does not answer.
         let positions = self.positions().await.ok()?;
         Some(BackupChain {
-            begun,
+            number: begun.number,
             backup: 0,
             key_fingerprint,
             repairs,
-            from: None,
+            last_increment: None,
             until: begun,
             positions: stored_form(&positions),
             has_ended: false,
-            lacking_since: lacking_since.unwrap_or(begun),
+            lacking_since: lacking_since.unwrap_or(begun.time),
         })
     }
 
@@ -179,26 +207,58 @@ impl ClusterBackups<'_> {
         if !self.has_writes(&ranges).await {
             return Ok(());
         }
-        continuous.progress.lock().behind_since.get_or_insert(cut.time);
-        let previous = last_file(records.cluster, chain);
-        if !schedule.store.contains(&previous).await? {
-            let location = schedule.store.location(&previous);
-            return Err(Failure::Gap(format!("{location} is missing")));
+        continuous.progress.lock().behind_since.get_or_insert(cut.stamp.time);
+        let is_own = continuous.progress.lock().written.as_ref() == Some(chain);
+        self.check_store(&schedule.store, records, chain, is_own).await?;
+        let until = cut.stamp;
+        let content = self.encode(records.cluster, chain, until, ranges).await?;
+        let content = if schedule.is_on_data_disk(self.node).await {
+            require_room(self.node, content)?
+        } else {
+            content
+        };
+        let name = IncrementName::new(records.cluster, chain.number, chain.until, until, &content);
+        schedule.store.put_increment(&name, &content).await?;
+        let positions = stored_form(&cut.positions);
+        let last_increment = Some(name.to_string());
+        let chain = BackupChain { last_increment, until, positions, ..chain.clone() };
+        continuous.progress.lock().written = Some(chain.clone());
+        self.record_chain(chain).await;
+        self.renew_holds().await;
+        Ok(())
+    }
+
+    /// Checks that an increment can follow the files in the store. `is_own` is true if this process wrote the last one.
+    ///
+    /// Decision: a bucket is not checked between the increments of one process, because each request has a price. The
+    /// inspection finds its lost files.
+    async fn check_store(
+        self,
+        store: &BackupStore,
+        records: &BackupRecords,
+        chain: &BackupChain,
+        is_own: bool,
+    ) -> Result<(), Failure> {
+        if is_own && matches!(store, BackupStore::Bucket(_)) {
+            return Ok(());
         }
-        if !has_backup(&schedule.store, records, chain).await? {
+        require_last_file(store, records.cluster, chain).await?;
+        if !has_backup(store, records, chain).await? {
             return Err(Failure::Gap(
                 "the store has no backup that the increments continue".into(),
             ));
         }
-        let from = chain.until;
-        let until = cut.time;
-        let name = IncrementName { cluster: records.cluster, chain: chain.begun, until, from };
-        self.upload(schedule, chain, &name, ranges).await?;
-        let positions = stored_form(&cut.positions);
-        let chain = BackupChain { from: Some(from), until, positions, ..chain.clone() };
-        continuous.progress.lock().written = Some(chain.clone());
-        self.record_chain(chain).await;
-        self.renew_holds().await;
+        if is_own {
+            return Ok(());
+        }
+        let stored = store.names().await?;
+        // The records are read again, because a backup may have been written meanwhile.
+        let is_store_ahead = self
+            .records()
+            .is_some_and(|records| stored.iter().any(|name| records.is_unrecorded(name)));
+        if is_store_ahead {
+            return Err(Failure::Gap("the store has a later backup than the cluster".into()));
+        }
         Ok(())
     }
 
@@ -221,32 +281,30 @@ impl ClusterBackups<'_> {
         Ok(positions)
     }
 
-    /// Finds the end of the increment that follows a time.
+    /// Finds the end of the increment that follows a stamp.
     ///
     /// Invariant: a former copy is erased only after its tenant has a new location. If no location changes while the
     /// positions are read, they have a whole copy of each tenant.
     ///
-    /// Invariant: the time is not before the start of any backup that may lack entries up to these positions.
-    async fn cut(self, after: Timestamp) -> Result<Cut, Failure> {
+    /// Invariant: the stamp is not before the start of any backup that may lack entries up to these positions.
+    async fn cut(self, after: BackupStamp) -> Result<Cut, Failure> {
         let first = self.node.shards.of(TenantNumber::CLUSTER);
-        let read = async || -> Result<(Vec<Location>, Option<Timestamp>), RequestError> {
+        let read = async || -> Result<(Vec<Location>, BackupStamp), RequestError> {
             let records = first.read().await?;
             let view = View::new(&records, TenantNumber::CLUSTER);
             let history = view.get::<BackupHistory>(())?.unwrap_or_default();
-            Ok((view.list(())?, history.scheduled.first().copied()))
+            Ok((view.list(())?, history.highest))
         };
         for _ in 0..TRIES {
-            let (before, _) = read().await?;
+            let (before, backup) = read().await?;
             let time = self.node.clock.now();
-            if after.since(time) > MAX_SKEW {
+            if after.time.max(backup.time).since(time) > MAX_SKEW {
                 return Err(Failure::Gap("the time was set back".into()));
             }
             let positions = self.positions().await?;
             let (locations, backup) = read().await?;
-            let is_early =
-                backup.is_some_and(|begun| time < begun && begun.since(time) <= MAX_SKEW);
-            if locations == before && time > after && !is_early {
-                return Ok(Cut { time, positions });
+            if locations == before && time > after.time && time >= backup.time {
+                return Ok(Cut { stamp: BackupStamp { number: backup.number, time }, positions });
             }
             // Times have milliseconds, and the next attempt needs a later one.
             tokio::time::sleep(Duration::from_millis(1)).await;
@@ -254,37 +312,29 @@ impl ClusterBackups<'_> {
         Err(RequestError::unavailable("tenants move, or the clock of this node is behind").into())
     }
 
-    async fn upload(
+    /// Returns the content of the next increment of a chain.
+    async fn encode(
         self,
-        schedule: &Schedule,
+        cluster: [u8; 16],
         chain: &BackupChain,
-        name: &IncrementName,
+        until: BackupStamp,
         ranges: Vec<(Position, Position)>,
-    ) -> Result<(), Failure> {
+    ) -> Result<Vec<u8>, Failure> {
         let node = self.node;
         let to = self.recipient().await?;
         if to.public.fingerprint() != chain.key_fingerprint {
             return Err(Failure::Gap("the recovery key is new".into()));
         }
-        let IncrementName { cluster, chain, until, from } = *name;
         let data_version = node.agreed_version().into();
-        let head = IncrementHead { cluster, data_version, chain, from, until };
-        let is_on_data_disk = schedule.is_on_data_disk(node).await;
+        let head =
+            IncrementHead { cluster, data_version, chain: chain.number, from: chain.until, until };
         let (sender, pages) = mpsc::channel(WAITING);
         let random = node.clock.random();
         let archive =
             Archive::of_increment(head, ranges.clone(), pages, &to, self.signer()?, &random);
-        let chunks =
-            stream::unfold(archive.map_err(RequestError::from)?, |mut archive| async move {
-                let chunk = match archive.next().await? {
-                    Ok(chunk) if is_on_data_disk => require_room(node, chunk),
-                    chunk => chunk.map_err(|error| StoreError(error.to_string())),
-                };
-                Some((chunk, archive))
-            });
-        let put = schedule.store.put_increment(name, chunks.boxed());
-        let (sent, put) = tokio::join!(self.send_pages(&ranges, sender), put);
-        sent.and(put.map_err(Failure::Store))
+        let content = collect(archive.map_err(RequestError::from)?);
+        let (sent, content) = tokio::join!(self.send_pages(&ranges, sender), content);
+        sent.and(content)
     }
 
     /// Sends the entries of all shards to the writer of the archive. After an error, the archive fails.
@@ -307,7 +357,7 @@ impl ClusterBackups<'_> {
                 };
                 end = reached;
                 if to.send(PartChunk::Bytes(page)).await.is_err() {
-                    // The upload has ended, and reports the cause.
+                    // The archive has ended, and its reader reports the cause.
                     return Ok(());
                 }
             }

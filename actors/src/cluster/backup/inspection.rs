@@ -53,25 +53,27 @@ async fn inspect(
     now: Timestamp,
 ) -> Result<Findings, StoreError> {
     let cluster = records.cluster;
-    let increments = store.increments().await?;
+    let increments = store.whole_increments().await?;
     let backups = store.list().await?;
 
-    let of_chain = backups.iter().filter_map(|(name, size)| {
-        let (owner, begun) = name.origin()?;
-        (owner == cluster && begun >= chain.begun)
-            .then(|| (begun, records.has_other_size(name, *size)))
+    let mut own = backups.iter().filter(|(name, _)| name.cluster() == cluster);
+    let newest = own.next_back().filter(|(name, size)| {
+        name.stamp().number >= chain.number
+            && !records.is_unrecorded(name)
+            && !records.has_other_size(name, *size)
     });
-    let newest = of_chain.max().filter(|(_, is_damaged)| !is_damaged).map(|(begun, _)| begun);
-    let reached = newest.map(|begun| {
+    let newest = newest.map(|(name, _)| name.stamp());
+    // A path that only ends later is not enough: after a start from an old disk image, it may be the abandoned one.
+    let is_complete = newest.is_some_and(|begun| {
         let path = increments.path(cluster, begun, Timestamp::MAX);
-        path.names.last().map_or(begun, |last| last.until)
+        begun >= chain.until || path.names.iter().any(|name| name.until == chain.until)
     });
 
-    let files = increments.names().iter().map(|name| (name.cluster, name.until));
-    let files = files.chain(backups.iter().filter_map(|(name, _)| name.origin()));
+    let files = increments.names().iter().map(|name| (name.cluster, name.until.time));
+    let files = files.chain(backups.iter().map(|(name, _)| (name.cluster(), name.stamp().time)));
     let foreign = files.filter(|(owner, time)| *owner != cluster && *time <= now);
     Ok(Findings {
-        is_complete: reached >= Some(chain.until),
+        is_complete,
         foreign_write: foreign.map(|(_, time)| time).max(),
         abandoned_end: newest.and_then(|begun| increments.abandoned_end(cluster, begun)),
     })

@@ -14,9 +14,9 @@ use std::sync::Arc;
 
 pub(crate) use continuous::run_continuous_backup;
 pub use full_disk::log_if_unrecorded;
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::encryption::Key;
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_engine::backup::signer::Signer;
 use janua_engine::backup::{Archive, BackupOptions};
@@ -82,7 +82,8 @@ impl<'a> ClusterBackups<'a> {
 
     /// Starts a backup for a download.
     pub async fn start_download(self, context: &Context) -> Result<RunningBackup, RequestError> {
-        self.start_for(context, self.recipient().await?, None).await
+        let to = self.recipient().await?;
+        self.start_for(context, to, self.next_stamp().await?, None).await
     }
 
     /// Starts a download under a recovery key that the cluster does not store.
@@ -91,7 +92,12 @@ impl<'a> ClusterBackups<'a> {
         context: &Context,
         to: Recipient,
     ) -> Result<RunningBackup, RequestError> {
-        self.start_for(&context.for_step(), to, None).await
+        self.start_for(&context.for_step(), to, self.next_stamp().await?, None).await
+    }
+
+    /// Returns the stamp of a download that begins now.
+    async fn next_stamp(self) -> Result<BackupStamp, RequestError> {
+        Ok(self.history().await?.highest.next(self.node.clock.now()))
     }
 
     /// The last backups.
@@ -118,16 +124,20 @@ impl<'a> ClusterBackups<'a> {
         self,
         context: &Context,
         to: Recipient,
+        stamp: BackupStamp,
         scheduled: Option<Scheduled>,
     ) -> Result<RunningBackup, RequestError> {
         let disputed = self.node.shards.disputed();
         let key = to.public;
         let mut active = self.register();
         let node = self.node.shards.shards().node_id();
-        let begun =
-            scheduled.as_ref().map_or_else(|| self.node.clock.now(), |scheduled| scheduled.time);
-        let start =
-            StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
+        let start = StartBackup {
+            id: active.id,
+            node,
+            key_fingerprint: key.fingerprint(),
+            stamp,
+            scheduled,
+        };
         let recorded = self.node.propose_anywhere(TenantNumber::CLUSTER, context, &start).await;
         if start.scheduled.is_some() {
             // Only the history makes a file of the store due, and later deletes it.
@@ -135,7 +145,7 @@ impl<'a> ClusterBackups<'a> {
         } else if !log_if_unrecorded(recorded, context, "a backup of the cluster")? {
             active.locations = Some(self.locations().await?);
         }
-        match self.archive(to, begun, disputed).await {
+        match self.archive(to, stamp, disputed).await {
             Ok(archive) => Ok(RunningBackup::new(active, archive, key)),
             Err(error) => {
                 active.fail(reason(&error)).await;
@@ -156,7 +166,7 @@ impl<'a> ClusterBackups<'a> {
     async fn archive(
         self,
         to: Recipient,
-        begun: Timestamp,
+        stamp: BackupStamp,
         disputed: Vec<ShardId>,
     ) -> Result<Archive, RequestError> {
         let mut parts = Vec::new();
@@ -173,7 +183,7 @@ impl<'a> ClusterBackups<'a> {
             key: self.node.cluster_key.clone(),
             data_version: agreed(&records)?.into(),
             program: env!("CARGO_PKG_VERSION").into(),
-            begun,
+            stamp,
             disputed,
             to,
             random: self.node.clock.random(),

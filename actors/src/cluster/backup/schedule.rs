@@ -96,6 +96,12 @@ impl BackupRecords {
         backups
             .find(|backup| backup.end.is_some() && backup.location.as_deref().is_some_and(is_own))
     }
+
+    /// True for a backup of this cluster that is later than its history. A node that has started from an old disk image
+    /// finds such backups in the store.
+    pub fn is_unrecorded(&self, name: &BackupName) -> bool {
+        name.cluster() == self.cluster && name.stamp().number > self.history.highest.number
+    }
 }
 
 /// Runs one round: it records interrupted backups, warns the operators, and writes a backup that is due.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use janua_base::timestamp::Timestamp;
+use janua_base::backup_stamp::BackupStamp;
 use janua_engine::backup::Checksum;
 use janua_services::backup_store::{BackupName, BackupRetention, BackupStore, StoreError};
 use janua_state::cluster::backup_chain::BackupChain;
@@ -24,10 +24,15 @@ use crate::runtime::LocalNode;
 const NO_ROOM: &str = "the backup would use the reserve of the data's disk: move backup.directory to another disk, \
     or delete old backups and lower backup.keep";
 
+/// Time limit for the list of backups before a new one. Without it, a store that hangs would cause no failed backup.
+const MAX_LIST_TIME: Duration = Duration::from_secs(20);
+
 /// A backup to the store whose start is recorded.
 pub(super) struct Upload {
     destination: Destination,
     backup: RunningBackup,
+    /// Reason why the store could not be listed. The backup then fails, because its number may be too low.
+    list_failure: Option<StoreError>,
 }
 
 /// The place of a new backup, among the earlier ones.
@@ -36,12 +41,28 @@ struct Destination {
     schedule: Schedule,
     /// The records before the start.
     records: BackupRecords,
-    time: Timestamp,
     name: BackupName,
+    /// The last backup of this cluster that only the store has.
+    unrecorded: Option<BackupName>,
+}
+
+/// Lists the backups before a new one. The first backup creates a missing directory.
+async fn earlier_backups(store: &BackupStore) -> Result<BTreeSet<BackupName>, StoreError> {
+    let list = async {
+        if matches!(store, BackupStore::Directory(_)) && store.size("").await?.is_none() {
+            return Ok(BTreeSet::new());
+        }
+        store.names().await
+    };
+    let listed = tokio::time::timeout(MAX_LIST_TIME, list).await;
+    listed.map_err(|_| StoreError(format!("{} does not answer", store.location(""))))?
 }
 
 impl Upload {
     /// Records the start.
+    ///
+    /// Invariant: the number is higher than any in the history and in the store. The history alone is not enough after a
+    /// start from an old disk image, and the store alone is not enough while its disk is not mounted.
     ///
     /// # Errors
     /// `RunInProgress` while the previous backup runs, and `Stale` if it is younger than `interval`.
@@ -52,24 +73,32 @@ impl Upload {
         interval: Duration,
     ) -> Result<Self, RequestError> {
         let backups = ClusterBackups::of(node);
-        let Some(records) = backups.records().filter(|_| !node.is_passive()) else {
+        let Some(mut records) = backups.records().filter(|_| !node.is_passive()) else {
             return Err(RequestError::unavailable("the cluster is passive"));
         };
+        let listed = earlier_backups(&schedule.store).await;
+        let list_failure = listed.as_ref().err().cloned();
+        let stored = listed.unwrap_or_default();
         // This read waits for a quorum. A backup whose name had an earlier time could pass for one from before a dispute.
         let recipient = backups.recipient().await?;
-        let time = node.clock.now();
-        let name = BackupName::new(records.cluster, time);
+        records.history = backups.history().await?;
+        let highest_stored = stored.last().map(BackupName::stamp).unwrap_or_default();
+        let stamp = records.history.highest.max(highest_stored).next(node.clock.now());
+        let unrecorded = stored.into_iter().rfind(|name| records.is_unrecorded(name));
+        let name = BackupName::new(records.cluster, stamp);
         let location = schedule.store.location(name.as_str());
-        let scheduled = Scheduled { interval_ms: millis(interval), location, time };
-        let chain = backups.prepare_chain(time, recipient.public.fingerprint()).await;
-        let backup = backups.start_for(context, recipient, Some(scheduled)).await?;
+        let scheduled = Scheduled { interval_ms: millis(interval), location };
+        let fingerprint = recipient.public.fingerprint();
+        let chain = backups.prepare_chain(stamp, fingerprint, unrecorded.is_some()).await;
+        let backup = backups.start_for(context, recipient, stamp, Some(scheduled)).await?;
         if let Some(chain) = chain {
             backups.record_chain(BackupChain { backup: backup.id(), ..chain }).await;
             backups.renew_holds().await;
         }
         let node = node.clone();
         let schedule = schedule.clone();
-        Ok(Self { destination: Destination { node, schedule, records, time, name }, backup })
+        let destination = Destination { node, schedule, records, name, unrecorded };
+        Ok(Self { destination, backup, list_failure })
     }
 
     pub fn id(&self) -> u64 {
@@ -92,6 +121,9 @@ impl Upload {
     }
 
     async fn write(&mut self) -> Result<(), StoreError> {
+        if let Some(error) = self.list_failure.take() {
+            return Err(error);
+        }
         let Destination { node, schedule, name, .. } = &self.destination;
         tracing::debug!(file = name.as_str(), "writing a scheduled backup");
         let is_on_data_disk = schedule.is_on_data_disk(node).await;
@@ -114,7 +146,7 @@ impl Upload {
             checksum.add(chunk);
             self.backup.record_progress();
         };
-        let read = store.read(name, &mut add).await;
+        let read = store.read(name.as_str(), &mut add).await;
         read.map_err(|error| StoreError(format!("the backup cannot be read back: {error}")))?;
         if self.backup.sha256() == Some(checksum.hex().as_str()) {
             return Ok(());
@@ -126,7 +158,7 @@ impl Upload {
     }
 
     async fn finish(self, result: Result<(), StoreError>) {
-        let Self { destination, backup } = self;
+        let Self { destination, backup, .. } = self;
         if let Err(StoreError(reason)) = result {
             backup.fail(reason).await;
             return;
@@ -163,7 +195,19 @@ impl Destination {
             Err(error) => return vec![describe(error)],
         };
         let failure = self.prune(&stored).await.err().map(describe);
-        self.missing_predecessor(&stored).into_iter().chain(failure).collect()
+        [self.lost_changes(), self.missing_predecessor(&stored), failure]
+            .into_iter()
+            .flatten()
+            .collect()
+    }
+
+    /// Describes a later state in the store, which `latest` no longer restores after this backup.
+    fn lost_changes(&self) -> Option<String> {
+        let name = self.unrecorded.as_ref()?.as_str();
+        Some(format!(
+            "the store has changes that this cluster may lack, as after a start from an old disk image: \
+             restore them with `--scheduled {name}` and `--at`, or go on with `janua backup --scheduled`"
+        ))
     }
 
     /// Describes the loss of the previous backup, if this node has completed it in this store.
@@ -187,7 +231,11 @@ impl Destination {
         let shards = self.node.shards.shards();
         let retention = BackupRetention {
             cluster: self.records.cluster,
-            written: [self.time].iter().chain(&self.records.history.scheduled).copied().collect(),
+            written: [self.name.stamp()]
+                .iter()
+                .chain(&self.records.history.scheduled)
+                .copied()
+                .collect(),
             keep: self.schedule.keep,
             interval,
             disputes: shards.iter().filter_map(|shard| shard.findings().since()).collect(),
@@ -202,7 +250,7 @@ impl Destination {
         let Some(records) = backups.records().filter(|records| records.chain.is_some()) else {
             return Ok(());
         };
-        let spared = backups.usable_chain(&records).map_or(Timestamp::MAX, |chain| chain.until);
+        let spared = backups.usable_chain(&records).map_or(BackupStamp::MAX, |chain| chain.until);
         self.store().prune_increments(records.cluster, spared).await
     }
 }

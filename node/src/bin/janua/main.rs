@@ -26,6 +26,8 @@ use crate::cli::{Cli, Command, ConfigCommand};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    // Free memory returns to the system at once. Otherwise an idle node would keep the memory of its last compaction.
+    mimalloc::option_set(mimalloc::sys::mi_option_purge_delay, 0);
     janua::register_extensions();
     let as_json = std::env::args_os().skip(1).any(|argument| argument == "--json");
     let name = std::env::args_os().nth(1).unwrap_or_default();

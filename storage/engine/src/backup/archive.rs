@@ -7,6 +7,7 @@
 
 use std::io::{Read, Write};
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
@@ -52,12 +53,12 @@ pub struct IncrementHead {
     pub cluster: [u8; 16],
     /// Version of its entries.
     pub data_version: u32,
-    /// Start time of the first backup of the chain.
-    pub chain: Timestamp,
-    /// End of its predecessor: `until` of an increment, or `chain`.
-    pub from: Timestamp,
-    /// It completes the writes that were acknowledged before this time.
-    pub until: Timestamp,
+    /// Number of the first backup of the chain.
+    pub chain: u64,
+    /// End of its predecessor, or the start of the first backup.
+    pub from: BackupStamp,
+    /// It completes the writes that were acknowledged before the time of this stamp.
+    pub until: BackupStamp,
 }
 
 /// Range of keys at the time of its backup.
@@ -96,8 +97,17 @@ pub struct ClusterHead {
     pub key: [u8; 32],
     /// Start time of the backup.
     pub begun: Timestamp,
+    /// Number of the backup. A later backup has a higher one.
+    pub number: u64,
     /// Shards whose replicas differed. The archive has one of them.
     pub disputed: Vec<ShardId>,
+}
+
+impl ClusterHead {
+    /// The number and the start of the backup.
+    pub fn stamp(&self) -> BackupStamp {
+        BackupStamp { number: self.number, time: self.begun }
+    }
 }
 
 impl std::fmt::Debug for ClusterHead {

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
@@ -55,8 +56,8 @@ pub struct BackupOptions {
     pub data_version: u32,
     /// Version of the program.
     pub program: String,
-    /// Start time of the backup.
-    pub begun: Timestamp,
+    /// Number and start of the backup.
+    pub stamp: BackupStamp,
     /// Shards whose replicas differ.
     pub disputed: Vec<ShardId>,
     /// Recipient to whom the archive is encrypted.
@@ -243,7 +244,8 @@ fn write(
         program: options.program.clone(),
         shards: parts.len() as u16,
         key: *options.key.expose(),
-        begun: options.begun,
+        begun: options.stamp.time,
+        number: options.stamp.number,
         disputed: options.disputed.clone(),
     }))?;
     for part in parts {
@@ -415,7 +417,7 @@ mod tests {
             key: Key::new([2; 32]),
             data_version: 1,
             program: String::new(),
-            begun: Timestamp::default(),
+            stamp: BackupStamp::default(),
             disputed: Vec::new(),
             to: RecoveryKey::new([3; 32]).recipient().expect("a key"),
             random: [4; 32],

@@ -64,10 +64,10 @@ impl Archive {
             let mut archive = Writer::new(encryptor, out);
             archive.item(&Item::Increment(increment))?;
             for (shard, (after, last)) in (0..).map(ShardId).zip(ranges) {
-                let start = ShardHead { shard, snapshot: Some(after), time: increment.from };
+                let start = ShardHead { shard, snapshot: Some(after), time: increment.from.time };
                 archive.item(&Item::Shard(start))?;
                 copy(&mut pages, &mut archive)?;
-                archive.item(&Item::ShardEnd(ShardEnd { last, time: increment.until }))?;
+                archive.item(&Item::ShardEnd(ShardEnd { last, time: increment.until.time }))?;
             }
             archive.finish(&signer)
         }))

@@ -2,6 +2,7 @@
 //!
 //! Invariant: the record names a file only after the store has it, except for the first backup. The store may be ahead.
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -14,18 +15,18 @@ use crate::frame::record::{Bound, Record};
 /// The present chain, and its last file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupChain {
-    /// The time in the name of its first backup. It identifies the chain.
-    pub begun: Timestamp,
+    /// Number of its first backup. It identifies the chain.
+    pub number: u64,
     /// Id of that backup.
     pub backup: u64,
     /// Fingerprint of the recovery key of its files.
     pub key_fingerprint: String,
     /// Number of repairs in all shards before its start.
     pub repairs: u64,
-    /// End of the predecessor of the last increment; `None` before the first increment.
-    pub from: Option<Timestamp>,
+    /// Name of the last increment; `None` before the first one.
+    pub last_increment: Option<String>,
     /// End of the last file.
-    pub until: Timestamp,
+    pub until: BackupStamp,
     /// Term and index of the last entry that the chain has of each shard.
     pub positions: Vec<(u64, u64)>,
     /// True once no increment can follow.

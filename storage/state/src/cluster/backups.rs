@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -40,7 +41,7 @@ pub const CAPABILITY: Capability = Capability {
 /// Number of backups in the history.
 const MAX_BACKUPS: usize = 50;
 
-/// Number of scheduled backups whose times are stored: twice the maximum of `backup.keep`.
+/// Number of scheduled backups whose stamps are stored: twice the maximum of `backup.keep`.
 const MAX_SCHEDULED: usize = 20_000;
 
 /// Maximum delay before a failed scheduled backup is repeated.
@@ -77,8 +78,10 @@ pub struct BackupHistory {
     pub backups: Vec<Backup>,
     /// Start of the last complete backup, which failed ones may have displaced from the list.
     pub last_complete: Option<Timestamp>,
-    /// The times in the names of scheduled backups, newest first. A file with another name is not from this cluster.
-    pub scheduled: Vec<Timestamp>,
+    /// The stamps in the names of scheduled backups, newest first. A file with another name is not from this cluster.
+    pub scheduled: Vec<BackupStamp>,
+    /// The highest stamp of all backups, also of downloads and of failed ones.
+    pub highest: BackupStamp,
 }
 
 impl Record for BackupHistory {
@@ -122,6 +125,7 @@ pub struct StartBackup {
     pub id: u64,
     pub node: u64,
     pub key_fingerprint: String,
+    pub stamp: BackupStamp,
     /// `None` for a download.
     pub scheduled: Option<Scheduled>,
 }
@@ -133,8 +137,6 @@ pub struct Scheduled {
     pub interval_ms: u64,
     /// File or object of this backup.
     pub location: String,
-    /// The time in its name.
-    pub time: Timestamp,
 }
 
 /// Records the end of a backup.
@@ -192,19 +194,20 @@ impl Command for StartBackup {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let Self { id, node, key_fingerprint, scheduled } = self;
+        let Self { id, node, key_fingerprint, stamp, scheduled } = self;
         let mut history = context.get::<BackupHistory>(())?.unwrap_or_default();
         if history.backups.iter().any(|backup| backup.id == id) {
             return Ok(());
         }
-        if let Some(Scheduled { interval_ms, time, .. }) = scheduled {
+        if let Some(Scheduled { interval_ms, .. }) = scheduled {
             let due_in = history.due_in(Duration::from_millis(interval_ms), context.now);
             if !due_in.ok_or(Rejection::RunInProgress)?.is_zero() {
                 return Err(Rejection::Stale.into());
             }
-            history.scheduled.insert(0, time);
+            history.scheduled.insert(0, stamp);
             history.scheduled.truncate(MAX_SCHEDULED);
         }
+        history.highest = history.highest.max(stamp);
         let backup = Backup {
             id,
             node,

@@ -87,7 +87,7 @@ impl KeySource {
     }
 
     /// Reads the key, if one is given.
-    fn read(&self) -> Result<Option<RecoveryKey>, Failure> {
+    pub fn read(&self) -> Result<Option<RecoveryKey>, Failure> {
         let (text, from) = match &self.recovery_key_file {
             Some(path) => {
                 let text = fs::read_to_string(path).map_err(|error| {

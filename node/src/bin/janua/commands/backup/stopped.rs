@@ -7,6 +7,7 @@ use std::path::Path;
 
 use janua::serve::wiring;
 use janua_actors::cluster::backup::decrypt_recipient;
+use janua_base::backup_stamp::BackupStamp;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
@@ -17,6 +18,7 @@ use janua_engine::recovery::RecoveryTarget;
 use janua_engine::stopped_node::{StoppedNode, StoppedReplica};
 use janua_engine::{OpenError, Options, shards_of};
 use janua_services::clock::{Clock, SystemClock};
+use janua_state::cluster::backups::BackupHistory;
 use janua_state::cluster::tenant_registry::{BackupRecipient, TenantRegistryEntry};
 use janua_state::cluster::{Cluster, agreed};
 use janua_state::frame::view::View;
@@ -34,6 +36,7 @@ struct ClusterRecords {
     id: [u8; 16],
     data_version: u16,
     recipient: Option<BackupRecipient>,
+    highest_backup: BackupStamp,
     tenants: Vec<TenantRegistryEntry>,
 }
 
@@ -58,6 +61,7 @@ impl ClusterRecords {
             id: cluster.id,
             data_version: agreed(&records)?,
             recipient: view.get::<BackupRecipient>(())?,
+            highest_backup: view.get::<BackupHistory>(())?.unwrap_or_default().highest,
             tenants: view.list::<TenantRegistryEntry>(())?,
         }))
     }
@@ -125,7 +129,7 @@ fn begin(
         key: key.clone(),
         data_version: cluster.data_version.into(),
         program: env!("CARGO_PKG_VERSION").into(),
-        begun: shards().map(|one| one.time).max().unwrap_or_default(),
+        stamp: cluster.highest_backup.next(shards().map(|one| one.time).max().unwrap_or_default()),
         disputed: disputed.iter().copied().map(ShardId).collect(),
         to,
         random: clock.random(),

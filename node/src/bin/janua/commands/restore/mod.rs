@@ -13,7 +13,6 @@ use clap::Args;
 use janua::config::Config;
 use janua::restore::{consequences, ensure_empty, restore};
 use janua::serve::wiring;
-use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
@@ -44,9 +43,9 @@ pub struct Restore {
     /// The recovery key that it is encrypted to.
     #[command(flatten)]
     key: KeySource,
-    /// Restore an earlier state: a time (RFC 3339), or positions (SHARD:INDEX, separated by commas)
-    #[arg(long, value_name = "TIME|POSITION", value_parser = cut)]
-    at: Option<RestorePoint>,
+    /// Restore the state at this time (RFC 3339), such as 2026-01-15T14:02:00Z
+    #[arg(long, value_name = "TIME", value_parser = parse_moment)]
+    at: Option<Timestamp>,
     /// Verify the whole backup and describe its content; it is unpacked into a temporary directory
     #[arg(long)]
     check: bool,
@@ -58,27 +57,19 @@ pub struct Restore {
     json: bool,
 }
 
-fn cut(text: &str) -> Result<RestorePoint, String> {
-    if let Ok(time) = text.parse() {
-        return Ok(RestorePoint::Time(time));
-    }
-    let position = |part: &str| {
-        let (shard, index) = part.split_once(':')?;
-        Some((ShardId(shard.trim().parse().ok()?), index.trim().parse().ok()?))
-    };
-    let positions: Option<BTreeMap<_, _>> = text.split(',').map(position).collect();
-    let rule = "must be a time such as 2026-01-15T10:30:00Z, or positions such as 1:4711,2:815";
-    positions.map(RestorePoint::Positions).ok_or_else(|| rule.into())
+fn parse_moment(text: &str) -> Result<Timestamp, &'static str> {
+    text.parse()
+        .map_err(|_| "must be a date and a time with its zone, such as 2026-01-15T14:02:00Z")
 }
 
 /// Restores or checks a backup.
 pub fn run(command: &Restore) -> Result<(), Failure> {
     let config = command.settings.load()?;
     if command.source.list {
-        return source::list(&config, command.json);
+        return source::list(&config, command.key.read()?.as_ref(), command.json);
     }
     let key = command.key.require()?;
-    let cut = command.at.clone().unwrap_or(RestorePoint::End);
+    let cut = command.at.map_or(RestorePoint::End, RestorePoint::Time);
     let directory = &config.node.data_dir;
     let wrapping = if command.check {
         WrappingKeys::default()
@@ -119,7 +110,12 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         let lost = block_on(async { lost_tenants(&backup.file, &contents, &key, &cut) })?;
         return print(&contents_report(&contents, &lost, &backup.location, command.json));
     }
-    print_error(&format!("{}; restoring into {}", describe(&contents), directory.display()));
+    print_error(&format!(
+        "{}; restoring into {}, as of {}",
+        describe(&contents),
+        directory.display(),
+        exact(contents.reached(&cut))
+    ));
     dispute_warnings(&contents.cluster.disputed).lines().for_each(print_error);
     let restoring = restore(&config, &wrapping, &backup.file, &key, &cut, &contents);
     let (reached, report) = block_on(async { Ok(restoring.await?) })?;
@@ -228,8 +224,7 @@ fn restore_report(
     json: bool,
 ) -> String {
     let directory = config.node.data_dir.display();
-    let last_entry = reached.iter().map(|shard| shard.time).max().unwrap_or_default();
-    let time = exact(contents.reached(cut).unwrap_or(last_entry));
+    let time = exact(contents.reached(cut));
     if json {
         let positions: BTreeMap<String, u64> =
             reached.iter().map(|one| (one.shard.to_string(), one.last.index)).collect();
@@ -296,6 +291,7 @@ mod tests {
             shards: 16,
             key: [2; 32],
             begun: Timestamp::MIN,
+            number: 1,
             disputed: Vec::new(),
         };
         let contents = ArchiveSummary {
@@ -314,15 +310,10 @@ mod tests {
     }
 
     #[test]
-    fn an_earlier_state_is_a_time_or_positions() {
-        assert_eq!(
-            cut("1970-01-01T00:00:01Z"),
-            Ok(RestorePoint::Time(Timestamp::from_unix_ms(1000)))
-        );
-        let positions = BTreeMap::from([(ShardId(1), 5), (ShardId(2), 7)]);
-        assert_eq!(cut("1:5, 2:7"), Ok(RestorePoint::Positions(positions)));
-        for wrong in ["yesterday", "1:", "5", "1:5;2:7"] {
-            assert!(cut(wrong).is_err(), "{wrong}");
+    fn a_moment_is_a_complete_time() {
+        assert_eq!(parse_moment("1970-01-01T00:00:01Z"), Ok(Timestamp::from_unix_ms(1000)));
+        for wrong in ["14:02", "1:5,2:7", "yesterday", "2026-01-15", "2026-01-15T14:02:00"] {
+            assert!(parse_moment(wrong).is_err(), "{wrong}");
         }
     }
 }

@@ -45,9 +45,9 @@ fn report_progress(verb: &str, done: usize, all: usize) {
     }
 }
 
-fn name_of(head: &IncrementHead) -> IncrementName {
-    let IncrementHead { cluster, chain, from, until, .. } = *head;
-    IncrementName { cluster, chain, until, from }
+fn has_name(head: &IncrementHead, name: &IncrementName) -> bool {
+    (head.cluster, head.chain, head.from, head.until)
+        == (name.cluster, name.chain, name.from, name.until)
 }
 
 /// Adds the remedy to the problem of an increment.
@@ -70,12 +70,15 @@ impl StoreReader<'_> {
         self.extend(&mut verified.contents, Timestamp::MAX).await.map_err(failed)?;
         let (_, head) = backup;
         let newest = self.increments.of_cluster(head.cluster).last();
-        if let Some(later) = newest.filter(|newest| newest.chain > head.begun) {
-            let first = self.store.location(BackupName::new(later.cluster, later.chain).as_str());
-            let problem = format!("later increments need {first}, which is missing or unusable");
+        if let Some(later) = newest.filter(|newest| newest.chain > head.number) {
+            let store = self.store.location("");
+            let problem = format!(
+                "later increments need the backup with the number {} in {store}, which is missing or unusable",
+                later.chain
+            );
             return Err(failed(with_last_moment(&problem, &verified.contents)));
         }
-        if let Some(end) = self.increments.abandoned_end(head.cluster, head.begun) {
+        if let Some(end) = self.increments.abandoned_end(head.cluster, head.stamp()) {
             print_error(&format!(
                 "Warning: the cluster seems to have started from an old disk image. For its state before that, add --at {}",
                 exact(end)
@@ -84,14 +87,15 @@ impl StoreReader<'_> {
         Ok(verified)
     }
 
-    /// Reads the files that cover a moment. The backups are sorted by time.
+    /// Reads the files that cover a moment. The backups are sorted by number.
     pub async fn read_until(
         &self,
         backups: &[StoredBackup],
         moment: Timestamp,
     ) -> Result<VerifiedBackup, Failure> {
-        let (earlier, later) =
-            backups.split_at(backups.partition_point(|(_, head)| head.begun <= moment));
+        let (earlier, later): (Vec<_>, Vec<_>) =
+            backups.iter().partition(|(_, head)| head.begun <= moment);
+        let next = later.into_iter().min_by_key(|(_, head)| head.begun);
         let mut before = None;
         let mut after = None;
         let mut problem = None;
@@ -110,7 +114,7 @@ impl StoreReader<'_> {
             break;
         }
         // The log in the next backup may reach back, but not into another cluster.
-        if let Some(backup @ (_, head)) = later.first().filter(|_| after.is_none()) {
+        if let Some(backup @ (_, head)) = next.filter(|_| after.is_none()) {
             after = Some(head.begun);
             if earlier.last().is_none_or(|(_, previous)| previous.cluster == head.cluster) {
                 match self.open(backup).await {
@@ -153,18 +157,18 @@ impl StoreReader<'_> {
 
     /// Adds the increments up to a moment, or to the end of the chain. Fails if one of them is missing or unusable.
     async fn extend(&self, contents: &mut ArchiveSummary, moment: Timestamp) -> Result<(), String> {
-        let ClusterHead { cluster, begun, .. } = contents.cluster;
-        if moment <= begun {
+        let begun = contents.cluster.stamp();
+        if moment <= begun.time {
             return Ok(());
         }
-        let path = self.increments.path(cluster, begun, moment);
+        let path = self.increments.path(contents.cluster.cluster, begun, moment);
         let fetch = |name: IncrementName| async move {
             (name, self.store.fetch_file(&name.to_string(), self.scratch).await)
         };
         let mut files = stream::iter(path.names.iter().copied()).map(fetch).buffered(AT_ONCE);
         while let Some((name, file)) = files.next().await {
             let file = file.map_err(|error| with_last_moment(&error.0, contents))?;
-            let added = contents.add_increment(file, self.key, |head| name_of(head) == name);
+            let added = contents.add_increment(file, self.key, |head| has_name(head, &name));
             if let Err(error) = added {
                 let location = self.store.location(&name.to_string());
                 return Err(with_last_moment(&format!("{location}: {error}"), contents));

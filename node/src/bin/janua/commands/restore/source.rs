@@ -1,6 +1,5 @@
 //! The backup that a restore reads: a file, or a scheduled backup from the configured directory or bucket.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -104,13 +103,15 @@ impl LocalBackup {
         };
         let backups = select(&store, wanted, key, &increments).await?;
         refuse_overlap(&backups, &increments, running_cluster)?;
+        refuse_equal_numbers(&backups, &increments)?;
         let reader =
             StoreReader { store: &store, increments: &increments, key, scratch: scratch.path() };
         let VerifiedBackup { file, location, contents } =
             match (restore_point, backups.split_last()) {
                 (RestorePoint::Time(moment), _) => {
-                    let earlier = backups.partition_point(|(_, head)| head.begun <= *moment);
-                    refuse_overlap(&backups[..earlier], &increments, None)?;
+                    let mut earlier = backups.clone();
+                    earlier.retain(|(_, head)| head.begun <= *moment);
+                    refuse_overlap(&earlier, &increments, None)?;
                     reader.read_until(&backups, *moment).await?
                 }
                 (_, Some((newest, earlier))) => reader.read_all(newest, earlier).await?,
@@ -127,16 +128,16 @@ fn missing(store: &BackupStore, wanted: &str) -> String {
     }
 }
 
-/// Returns the backup with a name, or all for `latest`, sorted by time. There is at least one.
+/// Returns the backup with a name, or all for `latest`, sorted by number. There is at least one.
 ///
-/// Invariant: only the authenticated content tells the time of a backup. A name can only cause a failure.
+/// Invariant: only the authenticated content tells the number of a backup. A name can only cause a failure.
 async fn select(
     store: &BackupStore,
     wanted: &str,
     key: &RecoveryKey,
     increments: &IncrementIndex,
 ) -> Result<Vec<StoredBackup>, Failure> {
-    let name_of = |head: &ClusterHead| BackupName::new(head.cluster, head.begun);
+    let name_of = |head: &ClusterHead| BackupName::new(head.cluster, head.stamp());
     let about = |name: &BackupName, error: &ArchiveError| {
         format!("{}: {error}", store.location(name.as_str()))
     };
@@ -145,10 +146,7 @@ async fn select(
     let mut backups = store.list().await.map_err(failed)?;
     backups.retain(|(name, _)| wanted == "latest" || wanted == name.as_str());
     for (name, bytes) in backups {
-        // A running cluster may have removed an old backup meanwhile.
-        let start = store.read_start(&name, START_BYTES).await;
-        let start = start.map_err(|error| ArchiveError::Io(io::Error::other(error)));
-        match start.and_then(|start| read_head(&start, key)) {
+        match head_of(store, &name, key).await {
             Ok(head) => authentic.push((name, head, bytes)),
             Err(error) => unusable.push((name, error)),
         }
@@ -158,7 +156,7 @@ async fn select(
         print_error(&format!("Warning: {location} was renamed; it was begun at {}", head.begun));
     }
     // A copy may be incomplete, so the original is preferred.
-    authentic.sort_by_key(|(name, head, bytes)| (head.begun, *name == name_of(head), *bytes));
+    authentic.sort_by_key(|(name, head, bytes)| (head.stamp(), *name == name_of(head), *bytes));
     let authentic: Vec<_> = authentic.into_iter().map(|(name, head, _)| (name, head)).collect();
     let Some(readable @ (_, head)) = authentic.last() else {
         let missing = || missing(store, wanted);
@@ -166,7 +164,7 @@ async fn select(
             unusable.last().map_or_else(missing, |(name, error)| about(name, error)),
         ));
     };
-    for (later, error) in unusable.iter().filter(|(other, _)| *other > name_of(head)) {
+    for (later, error) in unusable.iter().filter(|(other, _)| !other.is_before(head.stamp())) {
         let problem = about(later, error);
         match error {
             ArchiveError::Foreign | ArchiveError::NotAuthentic | ArchiveError::WrongKey { .. } => {
@@ -179,47 +177,87 @@ async fn select(
     Ok(authentic)
 }
 
+/// Reads the authenticated head of a backup.
+async fn head_of(
+    store: &BackupStore,
+    name: &BackupName,
+    key: &RecoveryKey,
+) -> Result<ClusterHead, ArchiveError> {
+    // A running cluster may have removed an old backup meanwhile.
+    read_head(&store.read_start(name, START_BYTES).await.map_err(io::Error::other)?, key)
+}
+
+/// Returns the end of the increments that follow a backup, if there are any.
+fn end_of(head: &ClusterHead, increments: &IncrementIndex) -> Option<Timestamp> {
+    let path = increments.path(head.cluster, head.stamp(), Timestamp::MAX);
+    path.names.last().map(|last| last.until.time)
+}
+
 /// Completes an error with the command that restores an earlier backup, as far as its increments reach.
 pub(super) fn advice_for((name, head): &StoredBackup, increments: &IncrementIndex) -> String {
-    let path = increments.path(head.cluster, head.begun, Timestamp::MAX);
-    let command = command_for(name.as_str(), path.names.last().map(|last| last.until));
+    let command = command_for(name.as_str(), end_of(head, increments));
     format!("; the latest readable backup is {}. Use it with `{command}`", name.as_str())
 }
 
-/// Fails if another cluster has written a file since the first backup of the latest cluster. Either may be a drill.
-/// A cluster that still runs overlaps with each later one. The backups are sorted by time.
+/// Fails if another cluster has written a file since the first backup of the latest cluster, by its number or by its
+/// time. Either may be a drill. A cluster that still runs overlaps with each later one. The backups are sorted by number.
 fn refuse_overlap(
     backups: &[StoredBackup],
     increments: &IncrementIndex,
     running_cluster: Option<&str>,
 ) -> Result<(), Failure> {
     let Some((_, latest)) = backups.last() else { return Ok(()) };
-    let mut newest = BTreeMap::new();
-    let running =
-        backups.iter().filter(|(_, head)| Some(hex(&head.cluster).as_str()) == running_cluster);
-    let recent = backups.iter().skip_while(|(_, head)| head.cluster != latest.cluster);
-    let first = recent.clone().next().map_or(latest.begun, |(_, head)| head.begun);
-    let continued = backups.iter().filter(|(_, head)| {
-        increments.of_cluster(head.cluster).last().is_some_and(|last| last.until > first)
-    });
-    for (name, head) in running.chain(continued).chain(recent) {
-        newest.insert(head.cluster, (name.as_str(), head.begun));
+    let own = backups.iter().map(|(_, head)| head).filter(|head| head.cluster == latest.cluster);
+    let first_number = own.clone().map(|head| head.number).min().unwrap_or_default();
+    let first_time = own.map(|head| head.begun).min().unwrap_or_default();
+    let mut newest = Vec::<&StoredBackup>::new();
+    for backup in backups.iter().rev() {
+        if newest.iter().all(|(_, head)| head.cluster != backup.1.cluster) {
+            newest.push(backup);
+        }
     }
-    if newest.len() == 1 {
+    newest.retain(|(_, head)| {
+        let last_increment = increments.of_cluster(head.cluster).last();
+        head.number >= first_number
+            || head.begun > first_time
+            || last_increment.is_some_and(|last| last.until.time > first_time)
+            || Some(hex(&head.cluster).as_str()) == running_cluster
+    });
+    let problem = format!("the backups of {} clusters overlap in time", newest.len());
+    require_one(&newest, increments, &problem)
+}
+
+/// Fails if different backups have the highest number, as after two nodes have run from copies of one disk.
+fn refuse_equal_numbers(
+    backups: &[StoredBackup],
+    increments: &IncrementIndex,
+) -> Result<(), Failure> {
+    let Some((_, latest)) = backups.last() else { return Ok(()) };
+    let mut highest: Vec<_> =
+        backups.iter().rev().take_while(|(_, head)| head.number == latest.number).collect();
+    highest.dedup_by_key(|(_, head)| head.begun);
+    let problem = format!("{} backups have the number {}", highest.len(), latest.number);
+    require_one(&highest, increments, &problem)
+}
+
+/// Fails if there are several candidates for the latest backup, and prints the command for each.
+fn require_one(
+    candidates: &[&StoredBackup],
+    increments: &IncrementIndex,
+    problem: &str,
+) -> Result<(), Failure> {
+    if candidates.len() <= 1 {
         return Ok(());
     }
-    for (cluster, (name, begun)) in &newest {
-        let path = increments.path(*cluster, *begun, Timestamp::MAX);
-        let end = path.names.last().map(|last| last.until);
-        print_error(&format!("For cluster {}, as of {}:", hex(cluster), end.unwrap_or(*begun)));
-        print_error(&format!("  {}", command_for(name, end)));
+    for (name, head) in candidates {
+        let end = end_of(head, increments);
+        let cluster = hex(&head.cluster);
+        print_error(&format!("For cluster {cluster}, as of {}:", end.unwrap_or(head.begun)));
+        print_error(&format!("  {}", command_for(name.as_str(), end)));
     }
-    let names: Vec<_> = newest.values().map(|(name, _)| *name).collect();
-    Err(Failure::Usage(format!(
-        "the backups of {} clusters overlap in time, so choose one instead of `latest`: {}",
-        names.len(),
-        names.join(" or ")
-    )))
+    let names: Vec<_> = candidates.iter().map(|(name, _)| name.as_str()).collect();
+    let names = names.join(" or ");
+    Err(Failure::Usage(format!("{problem}, so choose one instead of `latest`: {names}")))
 }
 
 /// Returns the present command line with the name of a backup in place of `latest`. A name reads its increments,
@@ -241,16 +279,46 @@ fn command_for(name: &str, end: Option<Timestamp>) -> String {
     words.join(" ")
 }
 
-/// Prints the scheduled backups, and the times that their names and those of the increments cover.
-pub fn list(config: &Config, as_json: bool) -> Result<(), Failure> {
+/// A backup in the list.
+struct ListedBackup {
+    name: BackupName,
+    bytes: u64,
+    /// Reason why a restore rejects it, as far as its size and its head show that.
+    problem: Option<String>,
+}
+
+async fn listed_backups(
+    store: &BackupStore,
+    key: Option<&RecoveryKey>,
+) -> Result<Vec<ListedBackup>, Failure> {
+    let mut backups = Vec::new();
+    for (name, bytes) in store.list().await.map_err(failed)? {
+        let problem = match key {
+            _ if bytes == 0 => Some("it is empty".to_owned()),
+            Some(key) => head_of(store, &name, key).await.err().map(|error| error.to_string()),
+            None => None,
+        };
+        backups.push(ListedBackup { name, bytes, problem });
+    }
+    Ok(backups)
+}
+
+/// Prints the scheduled backups, and the times that the usable ones and the whole increments cover.
+pub fn list(config: &Config, key: Option<&RecoveryKey>, as_json: bool) -> Result<(), Failure> {
     let store = store(config)?;
     let (increments, backups) = block_on(async {
-        Ok((store.increments().await.map_err(failed)?, store.list().await.map_err(failed)?))
+        Ok((store.whole_increments().await.map_err(failed)?, listed_backups(&store, key).await?))
     })?;
-    let ranges = increments.ranges(backups.iter().map(|(name, _)| name));
+    let usable = backups.iter().filter(|backup| backup.problem.is_none());
+    let ranges = increments.ranges(usable.map(|backup| &backup.name));
     let count = increments.names().len();
-    let objects =
-        backups.iter().map(|(name, bytes)| json!({ "name": name.as_str(), "bytes": bytes }));
+    let objects = backups.iter().map(|ListedBackup { name, bytes, problem }| {
+        let mut object = json!({ "name": name.as_str(), "bytes": bytes });
+        if let Some(problem) = problem {
+            object["unusable"] = problem.as_str().into();
+        }
+        object
+    });
     let covered = ranges.iter().map(|CoveredRange { cluster, from, until }| {
         json!({ "cluster": hex(cluster), "from": exact(*from), "until": exact(*until) })
     });
@@ -261,9 +329,14 @@ pub fn list(config: &Config, as_json: bool) -> Result<(), Failure> {
         "ranges": covered.collect::<Vec<_>>(),
     });
     let mut text = format!("{}: {} backups\n", store.location(""), backups.len());
-    text.extend(
-        backups.iter().map(|(name, bytes)| format!("  {}  {bytes} bytes\n", name.as_str())),
-    );
+    for ListedBackup { name, bytes, problem } in &backups {
+        let problem = problem.as_ref().map(|problem| format!(", unusable: {problem}"));
+        text.push_str(&format!(
+            "  {}  {bytes} bytes{}\n",
+            name.as_str(),
+            problem.unwrap_or_default()
+        ));
+    }
     if count > 0 && !ranges.is_empty() {
         text.push_str(&format!(
             "Increments: {count}. --at reaches at least:\n{}",

@@ -81,7 +81,7 @@ pub struct RestoreTenant {
     #[arg(long = "as", value_name = "SLUG", value_parser = new_slug)]
     copy: Option<TenantId>,
     /// Restore the state at this time (RFC 3339); it needs a backup of the cluster
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = super::parse_moment)]
     at: Option<Timestamp>,
     /// Replace the tenant of the backup, or an earlier copy of it; it keeps its keys, certificates and status
     #[arg(long)]

@@ -1,5 +1,7 @@
 //! The records of the cluster: its data version, nodes, backups and events.
 
+use janua_base::backup_stamp::BackupStamp;
+
 use super::*;
 use crate::cluster::backup_chain::{BackupChain, RecordBackupChain};
 use crate::cluster::backups::{
@@ -76,12 +78,10 @@ impl World {
     }
 
     fn start_backup(&mut self, id: u64, interval_ms: Option<u64>) -> Result<(), Rejection> {
-        let scheduled = interval_ms.map(|interval_ms| Scheduled {
-            interval_ms,
-            location: "file".into(),
-            time: Default::default(),
-        });
-        self.decide(StartBackup { id, node: 1, key_fingerprint: "key".into(), scheduled })
+        let scheduled =
+            interval_ms.map(|interval_ms| Scheduled { interval_ms, location: "file".into() });
+        let stamp = BackupStamp { number: id, time: self.now };
+        self.decide(StartBackup { id, node: 1, key_fingerprint: "key".into(), stamp, scheduled })
     }
 
     fn finish_backup(&mut self, id: u64, is_complete: bool) {
@@ -264,12 +264,12 @@ fn a_chain_of_backups_only_advances_and_ends_with_a_recovery() {
     let begun = world.now;
     let chain = |backup, ms| {
         RecordBackupChain(BackupChain {
-            begun,
+            number: backup,
             backup,
             key_fingerprint: "key".into(),
             repairs: 0,
-            from: (ms > 0).then_some(begun),
-            until: begun.after_ms(ms),
+            last_increment: (ms > 0).then(|| "increment".into()),
+            until: BackupStamp { number: backup, time: begun.after_ms(ms) },
             positions: vec![(1, ms)],
             has_ended: false,
             lacking_since: begun,

@@ -71,7 +71,13 @@ impl Simulation {
         let start = self.model.borrow().clone();
         self.commit(
             REGISTRY,
-            StartBackup { id, node: 1, key_fingerprint: "key".into(), scheduled: None },
+            StartBackup {
+                id,
+                node: 1,
+                key_fingerprint: "key".into(),
+                stamp: Default::default(),
+                scheduled: None,
+            },
         );
         let mut archive: [Replica; 4] = Default::default();
         for (shard, part) in SHARDS.into_iter().zip(&mut archive) {
