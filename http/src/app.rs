@@ -33,6 +33,7 @@ use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::limits::Limits;
 use crate::limits::redirects::RecentRedirects;
+use crate::problems::RecentChecks;
 use crate::request::client_address::ProxyWarnings;
 pub use crate::request::request_head::Listener;
 use crate::request::request_id::RequestIds;
@@ -87,6 +88,7 @@ pub struct App {
     pub(crate) checks: Checks,
     pub(crate) redirects: RecentRedirects,
     pub(crate) proxy_warnings: ProxyWarnings,
+    pub(crate) recent_checks: RecentChecks,
     request_ids: RequestIds,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
@@ -167,6 +169,7 @@ impl App {
             streams_end: CancellationToken::new(),
             stopping: AtomicBool::new(false),
             proxy_warnings: ProxyWarnings::default(),
+            recent_checks: RecentChecks::default(),
             settings,
             services,
         }))
@@ -321,10 +324,12 @@ impl App {
 
     /// Returns the reasons why this node should receive no requests; empty if it should.
     pub fn unready(&self) -> Vec<String> {
-        let mut reasons = (self.services.unready)();
+        // The shards of a removed node would report a lost quorum.
+        let mut reasons = if self.is_removed() { Vec::new() } else { (self.services.unready)() };
         reasons.extend(self.membership.get().and_then(|membership| membership.problem()));
         match self.opened.get().and(self.runtime.get()) {
             None => reasons.push("the node is starting".into()),
+            Some(_) if self.is_removed() => {}
             Some(runtime) => reasons.extend(runtime.gateway().and_then(Gateway::problem)),
         }
         if let Some(problems) = self.document_problems.get() {
@@ -336,7 +341,12 @@ impl App {
         reasons
     }
 
-    /// Returns problems that the operator has to correct while this node continues to serve.
+    /// True if this node has been removed from the cluster.
+    pub(crate) fn is_removed(&self) -> bool {
+        self.membership.get().is_some_and(|membership| membership.is_removed())
+    }
+
+    /// Returns the problems that the readiness shows. They need no other node, and name no cause, because they may be public.
     pub fn warnings(&self) -> Vec<String> {
         let of_cluster = self.membership.get().map(|membership| membership.warnings());
         let of_actors = self.runtime.get().map(Runtime::warnings);

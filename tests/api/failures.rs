@@ -1,7 +1,8 @@
 //! The list of failing external systems. `tests/browser/failures.rs` has the table of all kinds.
 
 use janua_tests::node::answer;
-use janua_tests::{Node, wait};
+use janua_tests::ports::free_port;
+use janua_tests::{Node, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -26,4 +27,21 @@ async fn a_directory_fails_from_the_end_of_its_token_until_it_uses_the_new_one()
         .await;
     read(token).await;
     wait::until("the failure ends", async || (failures().await == json!([])).then_some(())).await;
+}
+
+#[tokio::test]
+async fn a_public_url_that_the_node_cannot_reach_causes_advice_and_no_warning() {
+    let url = format!("https://localhost:{}", free_port());
+    let node = Node::with("http.public_url", url).start().await;
+    let status = node.operator(Method::GET, "/admin/cluster", None).await.expect_ok(200);
+    assert_eq!(status.data()["warnings"], json!([]));
+    assert!(status.data()["advice"].to_string().contains("cannot test http.public_url"));
+}
+
+#[tokio::test]
+async fn a_public_url_of_another_web_server_causes_a_warning() {
+    let server = WebhookReceiver::start().await;
+    let node = Node::with("http.public_url", server.url()).start().await;
+    let status = node.operator(Method::GET, "/admin/cluster", None).await.expect_ok(200);
+    assert!(status.data()["warnings"].to_string().contains("not Janua"), "{}", status.text);
 }

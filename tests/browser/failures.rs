@@ -1,12 +1,17 @@
-//! The table of failures: each external system is broken, found through the console, and repaired.
+//! The table of failures: each system is broken, found in the console, the status and the alerts, and repaired.
 
 use std::fs;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
+use janua_tests::cluster::Cluster;
+use janua_tests::command::{Backup, Done, Janua};
 use janua_tests::issuer::{CLIENT, Issuer, SECRET};
 use janua_tests::ldap::{self, ScriptedDirectory};
 use janua_tests::node::{Api, answer};
 use janua_tests::pebble::{Options, Pebble};
 use janua_tests::ports::free_port;
+use janua_tests::program::workspace;
 use janua_tests::requirements::{Requirement, require};
 use janua_tests::smtp::{self, MailServer};
 use janua_tests::users::PASSWORD;
@@ -15,6 +20,8 @@ use janua_tests::{Node, Response, WebhookReceiver, script, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use tokio::io::copy_bidirectional;
+use tokio::net::{TcpListener, TcpStream};
 
 const MEMBERS: &str = "/ui/organization/members";
 const PROFILE: &str = "/ui/profile";
@@ -39,53 +46,167 @@ const OF_TENANT: [Row; 8] = [
     ["ldap", "The LDAP directory Corp", "code 52", "Enabled", "contact support"],
 ];
 
-/// The operator reads these next steps in the status.
-const OF_CLUSTER: [Row; 3] = [
+/// The row of a problem of the cluster, whose next step the operator reads in the status. Then the exit code of
+/// `janua cluster status`, and whether the tenant's administrators see the problem.
+struct ClusterRow(Row, i32, bool);
+
+const CERTIFICATE: ClusterRow = ClusterRow(
     ["certificate", "The certificate", "acme-challenge", "Valid", "janua certificate list"],
-    ["backup", "The backups", "os error", "", "/admin/backups"],
-    ["mail", "The mail server", "Connection refused", "", "they are kept"],
-];
+    0,
+    false,
+);
+const BACKUP: ClusterRow =
+    ClusterRow(["backup", "The backups", "os error", "", "/admin/backups"], 3, false);
+const MAIL: ClusterRow =
+    ClusterRow(["mail", "The mail server", "Connection refused", "", "they are kept"], 3, true);
+const PAUSED: ClusterRow =
+    ClusterRow(["paused", "are paused", "makes no backups", "Healthy", "cluster resume"], 3, true);
+const PUBLIC_URL: ClusterRow = ClusterRow(
+    ["public_url", "Links in emails", "another cluster", "Valid", "http.public_url"],
+    0,
+    true,
+);
+const HANGING_STORE: ClusterRow = ClusterRow(
+    ["backup", "The backups", "lacks the writes", "Healthy", "check the store"],
+    3,
+    false,
+);
+const DISK: ClusterRow =
+    ClusterRow(["disk", "A disk is full", "MiB are free", "Healthy", "reserve_bytes"], 3, true);
+const NODE: ClusterRow =
+    ClusterRow(["node", "A node", "node-3 is unreachable", "Healthy", "Start node-3"], 3, false);
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium, Node.js, Pebble and Python"]
-async fn each_failure_is_shown_with_its_cause_until_it_is_repaired() {
+#[ignore = "needs Chromium, Node.js and Python"]
+async fn each_failure_of_a_tenant_is_shown_with_its_cause_until_it_is_repaired() {
     require(Requirement::Chromium);
     let tenant = TenantScene::start().await;
-    let cluster = ClusterScene::start_broken().await;
-    assert_eq!(failures(&tenant.node).await, json!([]));
+    let node = &tenant.node;
+    assert_eq!(failures(node).await, json!([]));
     for [kind, _, cause, _, next_step] in OF_TENANT {
         tenant.set_working(kind, false).await;
         let text = tenant.attempt(kind).await;
         assert!(text.contains(next_step) && !text.contains("Invitation sent"), "{kind}: {text}");
-        expect_failure(&tenant.node, kind, cause).await;
+        expect_failure(node, kind, cause).await;
     }
-    expect_healthy(&tenant.node).await;
-    let other = tenant.node.create_tenant("other").await;
-    let request = tenant.node.api.for_tenant(&other).request(Method::GET, "/tenant/failures");
-    let of_other = answer(request.bearer_auth(tenant.node.keys().operator)).await;
+    expect_healthy(node).await;
+    let other = node.create_tenant("other").await;
+    let request = node.api.for_tenant(&other).request(Method::GET, "/tenant/failures");
+    let of_other = answer(request.bearer_auth(node.keys().operator)).await;
     assert_eq!(of_other.data()["failures"], json!([]));
-
-    for [kind, _, cause, _, next_step] in OF_CLUSTER {
-        expect_failure(&cluster.node, kind, cause).await;
-        let status = cluster.node.operator(Method::GET, "/admin/cluster", None).await;
-        assert!(status.text.contains(next_step), "{kind}: {}", status.text);
-        let of_backend = answer(cluster.node.server(Method::GET, "/tenant/failures")).await;
-        assert!(!of_backend.expect_ok(200).text.contains(cause), "{kind} is for operators");
-    }
-
-    let consoles =
-        [console(&tenant.node, &OF_TENANT).await, console(&cluster.node, &OF_CLUSTER).await];
-    script::pass_with("console", "failures.test.mjs", &[&json!(consoles).to_string()]);
+    Console::of(node).await.expect(&OF_TENANT);
+    // No tenant can wake the operator.
+    expect_no_problem(node).await;
 
     for [kind, ..] in OF_TENANT.into_iter().rev() {
         tenant.set_working(kind, true).await;
         tenant.attempt(kind).await;
-        expect_end(&tenant.node, kind).await;
+        expect_end(node, kind).await;
     }
-    let _mail_server = cluster.repair().await;
-    for [kind, ..] in OF_CLUSTER {
-        expect_end(&cluster.node, kind).await;
-    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium, Node.js, Pebble and Python"]
+async fn each_failing_system_of_the_cluster_is_shown_everywhere_until_it_is_repaired() {
+    require(Requirement::Chromium);
+    let pebble = Pebble::start(Options::default()).await;
+    pebble.resolve(HOST, "127.0.0.9").await;
+    let store = tempfile::tempdir().expect("a directory");
+    let backups = store.path().join("backups");
+    let mail = smtp::Setup { port: free_port(), ..Default::default() };
+    let mail_server = MailServer::start(&mail).await;
+    let node = Node::with("acme.enabled", true)
+        .with("acme.email", "operator@example.com")
+        .with("acme.directory", &pebble.directory_url)
+        .with("acme.ca_file", pebble.ca_file.display())
+        .with("http.listen", format!("127.0.0.1:{}", pebble.tls_port))
+        .with("http.public_url", format!("https://{HOST}:{}", pebble.tls_port))
+        .with("backup.directory", backups.display())
+        .with("backup.interval", "2s")
+        .with("mail.smtp_url", format!("smtp://127.0.0.1:{}", mail.port))
+        .start()
+        .await;
+    let key = json!({ "publicKey": PUBLIC_KEY, "authenticationKey": AUTHENTICATION_KEY });
+    node.operator(Method::PUT, "/admin/backup/recovery-key", Some(key)).await.expect_ok(200);
+    let console = Console::of(&node).await;
+
+    expect_problem(&node, &console, CERTIFICATE).await;
+    pebble.resolve(HOST, "127.0.0.1").await;
+    let renew = format!("/admin/certificates/{HOST}/renew");
+    node.operator(Method::POST, &renew, None).await.expect_ok(200);
+    expect_no_problem(&node).await;
+
+    let aside = store.path().join("aside");
+    fs::rename(&backups, &aside).expect("it is moved");
+    fs::write(&backups, "a file in place of the directory").expect("it is written");
+    expect_problem(&node, &console, BACKUP).await;
+    fs::remove_file(&backups).expect("it is removed");
+    fs::rename(&aside, &backups).expect("it is moved");
+    expect_no_problem(&node).await;
+
+    drop(mail_server);
+    node.register("alice").await;
+    expect_problem(&node, &console, MAIL).await;
+    let _mail_server = MailServer::start(&mail).await;
+    node.register("bob").await;
+    expect_no_problem(&node).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium and Node.js"]
+async fn each_problem_of_a_restored_node_is_shown_everywhere_until_it_is_repaired() {
+    require(Requirement::Chromium);
+    let original = Node::start().await;
+    let proxy = Proxy::start().await;
+    let store = tempfile::tempdir().expect("a directory");
+    let setup = Node::with("bootstrap.operator_token", original.keys().operator)
+        .with("http.listen", format!("127.0.0.1:{}", free_port()))
+        .with("http.public_url", &proxy.url)
+        .with("backup.directory", store.path().display())
+        .with("backup.interval", "1h")
+        .with("backup.continuous", "1s")
+        .with_faulty_disk(store.path());
+    let backup = Backup::of(&original, original.directory()).await;
+    backup.restore(&setup.data_dir()).run().await.expect_success();
+    let node = setup.start().await;
+    proxy.forward(&node, &node);
+    let console = Console::of(&node).await.with_key_of(&original);
+
+    expect_problem(&node, &console, PAUSED).await;
+    Janua::command(["cluster", "resume"]).against(&node).run().await.expect_success();
+    expect_no_problem(&node).await;
+    assert!(!status(&node).await.stdout.contains("http.public_url"), "the node has tested it");
+
+    proxy.forward(&node, &original);
+    expect_problem(&node, &console, PUBLIC_URL).await;
+    proxy.forward(&node, &node);
+    expect_no_problem(&node).await;
+
+    node.faults().slow_disk(Duration::from_secs(20));
+    node.register("alice").await;
+    expect_problem(&node, &console, HANGING_STORE).await;
+    node.faults().clear();
+    expect_no_problem(&node).await;
+
+    node.restart_with(&["--set", "storage.reserve_bytes=1000000000000000"]).await;
+    expect_problem(&node, &console, DISK).await;
+    node.restart().await;
+    expect_no_problem(&node).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium and Node.js"]
+async fn a_dead_node_is_shown_everywhere_until_it_returns() {
+    require(Requirement::Chromium);
+    let proxy = Proxy::start().await;
+    let cluster = Cluster::with(3, &[("http.public_url", &proxy.url)]).await;
+    let node = cluster.node(1);
+    proxy.forward(node, cluster.node(2));
+    let console = Console::of(node).await;
+    cluster.node(3).kill_9();
+    expect_problem(node, &console, NODE).await;
+    cluster.node(3).restart().await;
+    expect_no_problem(node).await;
 }
 
 #[tokio::test]
@@ -258,49 +379,72 @@ impl TenantScene {
     }
 }
 
-/// A cluster with a certificate, a backup store and a mail server.
-struct ClusterScene {
-    node: Node,
-    pebble: Pebble,
-    store: TempDir,
-    mail_port: u16,
+/// A TCP proxy at the public URL.
+struct Proxy {
+    url: String,
+    /// Addresses for the browser, and for the test of the public URL.
+    targets: Arc<Mutex<[String; 2]>>,
 }
 
-impl ClusterScene {
-    async fn start_broken() -> Self {
-        let pebble = Pebble::start(Options::default()).await;
-        pebble.resolve(HOST, "127.0.0.9").await;
-        let store = tempfile::tempdir().expect("a directory");
-        let mail_port = free_port();
-        let backups = store.path().join("backups");
-        let node = Node::with("acme.enabled", true)
-            .with("acme.email", "operator@example.com")
-            .with("acme.directory", &pebble.directory_url)
-            .with("acme.ca_file", pebble.ca_file.display())
-            .with("http.listen", format!("127.0.0.1:{}", pebble.tls_port))
-            .with("http.public_url", format!("https://{HOST}:{}", pebble.tls_port))
-            .with("backup.directory", backups.display())
-            .with("backup.interval", "2s")
-            .with("mail.smtp_url", format!("smtp://127.0.0.1:{mail_port}"));
-        fs::write(&backups, "a file in place of the directory").expect("it is written");
-        let node = node.start().await;
-        let key = json!({ "publicKey": PUBLIC_KEY, "authenticationKey": AUTHENTICATION_KEY });
-        node.operator(Method::PUT, "/admin/backup/recovery-key", Some(key)).await.expect_ok(200);
-        node.register("alice").await;
-        Self { node, pebble, store, mail_port }
+impl Proxy {
+    async fn start() -> Self {
+        let port = free_port();
+        let listener = TcpListener::bind(("127.0.0.1", port)).await.expect("a free port");
+        let targets = Arc::<Mutex<[String; 2]>>::default();
+        let shared = targets.clone();
+        tokio::spawn(async move {
+            while let Ok((client, _)) = listener.accept().await {
+                let targets = shared.lock().expect("no holder panics").clone();
+                tokio::spawn(Self::relay(client, targets));
+            }
+        });
+        Self { url: format!("http://localhost:{port}"), targets }
     }
 
-    async fn repair(&self) -> MailServer {
-        self.pebble.resolve(HOST, "127.0.0.1").await;
-        let renew = format!("/admin/certificates/{HOST}/renew");
-        self.node.operator(Method::POST, &renew, None).await.expect_ok(200);
-        let backups = self.store.path().join("backups");
-        fs::remove_file(&backups).expect("it is removed");
-        fs::create_dir_all(&backups).expect("it is created");
-        let setup = smtp::Setup { port: self.mail_port, ..Default::default() };
-        let server = MailServer::start(&setup).await;
-        self.node.register("bob").await;
-        server
+    async fn relay(mut client: TcpStream, [browser, test]: [String; 2]) -> std::io::Result<()> {
+        let mut start = [0; 16];
+        client.peek(&mut start).await?;
+        let target = if &start == b"GET /health/live" { test } else { browser };
+        copy_bidirectional(&mut client, &mut TcpStream::connect(target).await?).await.map(drop)
+    }
+
+    /// The browser has its own target, so that it reaches the console while the public URL is wrong.
+    fn forward(&self, browser: &Node, test: &Node) {
+        *self.targets.lock().expect("no holder panics") =
+            [browser, test].map(|to| to.api.address());
+    }
+}
+
+/// An operator of the console, who signs in once, and the key of the tenant's backend.
+struct Console {
+    link: String,
+    directory: TempDir,
+    secret_key: String,
+}
+
+impl Console {
+    async fn of(node: &Node) -> Self {
+        let body =
+            json!({ "name": "Op", "email": "op@example.com", "grants": [{ "role": "operator" }] });
+        let created = node.operator(Method::POST, "/admin/administrators", Some(body)).await;
+        let link = created.data()["link"]["url"].as_str().expect("a link").to_owned();
+        let directory = tempfile::tempdir().expect("a directory");
+        Self { link, directory, secret_key: node.keys().secret }
+    }
+
+    /// A restored node prints no keys.
+    fn with_key_of(self, original: &Node) -> Self {
+        Self { secret_key: original.keys().secret, ..self }
+    }
+
+    /// Follows each row from the overview to its cause, in a browser.
+    fn expect(&self, rows: &[Row]) {
+        let rows = rows.iter().map(|[_, warning, cause, green, _]| {
+            json!({ "warning": warning, "cause": cause, "green": green })
+        });
+        let session = self.directory.path().join("session.json");
+        let input = json!({ "link": self.link, "session": session, "rows": Vec::from_iter(rows) });
+        script::pass_with("console", "failures.test.mjs", &[&input.to_string()]);
     }
 }
 
@@ -346,15 +490,49 @@ async fn invite(owner: &mut Visitor) -> String {
     owner.page.text.clone()
 }
 
-/// The input of the script for one node: the setup link of a new operator, and the rows.
-async fn console(node: &Node, rows: &[Row]) -> Value {
-    let body =
-        json!({ "name": "Op", "email": "op@example.com", "grants": [{ "role": "operator" }] });
-    let created = node.operator(Method::POST, "/admin/administrators", Some(body)).await;
-    let rows = rows.iter().map(|[_, warning, cause, green, _]| {
-        json!({ "warning": warning, "cause": cause, "green": green })
-    });
-    json!({ "link": created.data()["link"]["url"], "rows": Vec::from_iter(rows) })
+async fn status(node: &Node) -> Done {
+    Janua::command(["cluster", "status", "--data-dir"]).and(node.data_dir()).run().await
+}
+
+/// Returns the types for which the condition of the alert `JanuaProblem` holds.
+async fn alerts(node: &Node) -> Vec<String> {
+    let rules = fs::read_to_string(workspace().join("node/packaging/monitoring/alerts.yml"));
+    assert!(rules.expect("the rules").contains("expr: max by (job, type) (janua_problems) > 0"));
+    let metrics = node.api.get("/metrics").await.text;
+    let series = metrics.lines().filter_map(|line| line.strip_prefix("janua_problems{type=\""));
+    let counts = series.filter_map(|line| line.split_once("\"} "));
+    counts.filter(|(_, count)| *count != "0").map(|(kind, _)| kind.to_owned()).collect()
+}
+
+/// Checks a row in the status, the alerts, the tenant's list and the console. It must be the only problem.
+async fn expect_problem(node: &Node, console: &Console, row: ClusterRow) {
+    let ClusterRow(row @ [kind, _, cause, _, next_step], code, affects_tenant) = row;
+    expect_failure(node, kind, cause).await;
+    wait::until(&format!("only {kind} alerts"), async || {
+        (alerts(node).await == [kind]).then_some(())
+    })
+    .await;
+    let printed = status(node).await;
+    assert!(printed.stdout.contains(next_step), "{kind}: {printed:?}");
+    assert_eq!(printed.code, Some(code), "{kind}: {printed:?}");
+    assert_eq!(printed.stdout.starts_with("healthy"), code == 0, "{kind}: {printed:?}");
+
+    let request = node.api.request(Method::GET, "/tenant/failures");
+    let of_tenant = answer(request.header("X-API-Key", &console.secret_key)).await.expect_ok(200);
+    let shown = &of_tenant.data()["failures"];
+    assert_eq!(shown[0]["type"] == kind, affects_tenant, "{kind}: {shown}");
+    assert!(shown[1].is_null() && !of_tenant.text.contains(cause), "{kind}: {shown}");
+    console.expect(&[row]);
+}
+
+/// Waits until the status has no warning and exits with 0, and no alert remains.
+async fn expect_no_problem(node: &Node) {
+    wait::until("the warnings and alerts end", async || {
+        let status = node.operator(Method::GET, "/admin/cluster", None).await;
+        (alerts(node).await.is_empty() && status.data()["warnings"] == json!([])).then_some(())
+    })
+    .await;
+    wait::until("it is healthy", async || (status(node).await.code == Some(0)).then_some(())).await;
 }
 
 async fn failures(node: &Node) -> Value {

@@ -108,6 +108,13 @@ async fn a_load_balancer_notices_each_stop_and_removal_before_a_request_fails() 
         ready.text.contains("removed from the cluster").then_some(())
     })
     .await;
+    let refused = third
+        .manage(reqwest::Method::GET, "/users", serde_json::Value::Null)
+        .await
+        .expect_http(503);
+    assert!(refused.text.contains("removed from the cluster"), "{}", refused.text);
+    assert!(!third.api.get("/health/ready").await.text.contains("quorum"));
+    assert_eq!(third.metric("janua_cluster_shards_without_quorum").await, Some(0.0));
     let status = Janua::command(["cluster", "status"]).against(third);
     status.run().await.expect_failure(1, "has left the cluster");
     assert_eq!(third.stop().await, Some(0));

@@ -176,12 +176,12 @@ async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
     let restored = run(first, &format!("{shell}{restore}")).await.unwrap();
     assert!(restored.contains("SCIM tokens") && restored.contains(resume.trim()), "{restored}");
     let _nodes: Vec<_> = cluster.nodes().iter().map(|node| start(node, serve)).collect();
-    let healthy = wait::until("the cluster is complete", async || {
-        let printed = run(first, &format!("{shell}{status}")).await.ok()?;
-        printed.starts_with("healthy: tolerates 1 failure").then_some(printed)
+    let paused = wait::until("the cluster is complete", async || {
+        let printed = run(first, &format!("{shell}{} || true", status.trim())).await.ok()?;
+        printed.starts_with("degraded: tolerates 1 failure").then_some(printed)
     })
     .await;
-    assert!(healthy.contains("paused"), "{healthy}");
+    assert!(paused.contains("paused"), "{paused}");
     for address in &addresses {
         let login = client().post(format!("http://{address}/auth/login"));
         answer(login.json(&json!({ "email": alice.email, "password": PASSWORD })))
@@ -193,5 +193,6 @@ async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
     assert!(run(first, &extra).await.unwrap_err().contains(resume.trim()));
     run(first, &format!("{shell}{resume}")).await.unwrap();
     assert!(run(first, &extra).await.unwrap().contains("read back"));
+    wait::until("it is healthy", async || run(first, &format!("{shell}{status}")).await.ok()).await;
     assert!(receiver.call(0).await.body["epoch"].as_u64() > Some(1));
 }

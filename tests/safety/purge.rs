@@ -5,7 +5,7 @@ use std::time::Duration;
 use janua_tests::command::Backup;
 use janua_tests::{Node, directories, wait};
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 fn is_on_disk(node: &Node, text: &str) -> bool {
     directories::contains(&node.data_dir(), text)
@@ -43,4 +43,22 @@ async fn after_a_week_no_file_and_no_new_backup_has_a_deleted_account() {
     restore.run().await.expect_failure(1, "it reaches back to");
     node.api.login(&bob.email, &bob.password).await.expect_ok(200);
     assert!(node.metric(r#"janua_cache_bytes{cache="records"}"#).await > Some(0.0));
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn a_backup_reports_the_damaged_snapshot_that_it_replaces() {
+    let node = Node::with("storage.purge_within", "2s").start().await;
+    let path = format!("/users/{}", node.register("alice").await.id);
+    node.manage(Method::DELETE, &path, Value::Null).await.expect_ok(200);
+    node.log.wait_for("deleted data was purged").await;
+    let snapshot = node.data_dir().join("snapshots/shard-1.snapshot");
+    let mut content = std::fs::read(&snapshot).expect("a snapshot");
+    let middle = content.len() / 2;
+    content[middle] ^= 1;
+    std::fs::write(&snapshot, content).expect("a flipped bit");
+
+    Backup::of(&node, node.directory()).await;
+    node.log.wait_for("a snapshot is damaged").await;
+    assert!(node.metric("janua_storage_damage_total").await > Some(0.0));
 }

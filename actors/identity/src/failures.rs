@@ -1,9 +1,6 @@
 //! The list of the failing dependencies of a tenant.
 
-use janua_actors::cluster::backup::ClusterBackups;
-use janua_actors::cluster::certificates::Certificates;
 use janua_actors::error::RequestError;
-use janua_actors::routing::hosts::Hosts;
 use janua_actors::tenant::TenantRef;
 use janua_base::error::StorageError;
 use janua_state::frame::view::View;
@@ -13,11 +10,7 @@ use janua_state::identity::organizations::Organization;
 use crate::upstream::UpstreamLogins;
 
 /// Maximum number of listed failures of one kind. Those of the tenant itself precede those of its organizations.
-const MAX_OF_KIND: usize = 100;
-
-/// Replaces the reply of the cluster's mail server, which may concern another tenant.
-const SHARED_MAIL_SERVER: &str =
-    "The mail server of the cluster accepts no emails. Contact the operator";
+pub const MAX_OF_KIND: usize = 100;
 
 /// A failure, with the name of its organization or of the dependency.
 pub type NamedFailure = (DependencyFailure, Option<String>);
@@ -34,15 +27,15 @@ impl<'a> Failures<'a> {
         Self { tenant }
     }
 
-    /// Lists the failures by their kind. An operator also receives those that concern only the cluster.
-    pub async fn list(self, is_operator: bool) -> Result<Vec<NamedFailure>, RequestError> {
-        let mut failures = self.of_cluster(is_operator).await?;
+    /// Lists the failures by their kind.
+    pub async fn list(self) -> Result<Vec<NamedFailure>, RequestError> {
         let configured = self.configured().await?;
         let tenant = self.tenant.clone();
         let records = self.tenant.read().await?;
         let now = tenant.node().clock.now();
         let read = move || -> Result<Vec<NamedFailure>, RequestError> {
             let view = tenant.view(&records);
+            let mut failures = Vec::new();
             for (dependency, id) in configured {
                 failures.extend(view.failure_of(dependency, &id)?);
             }
@@ -74,39 +67,6 @@ impl<'a> Failures<'a> {
             all.push((Dependency::Sms, String::new()));
         }
         Ok(all)
-    }
-
-    async fn of_cluster(self, is_operator: bool) -> Result<Vec<DependencyFailure>, RequestError> {
-        let node = self.tenant.node();
-        let mut failures = Vec::new();
-        let has_own_delivery = self.tenant.settings().await?.mail.has_own_delivery();
-        if node.mail.relay.is_some()
-            && (is_operator || !has_own_delivery)
-            && let Some(runtime) = node.runtime()
-            && let Some(failure) = runtime.mail_status().await.failure
-        {
-            let cause = if is_operator { failure.error.as_str() } else { SHARED_MAIL_SERVER };
-            failures.push(DependencyFailure {
-                at: Some(failure.since),
-                ..DependencyFailure::new(Dependency::Mail, "cluster", cause)
-            });
-        }
-        let hosts = Hosts::of(node).all();
-        for certificate in Certificates::of(node).map(Certificates::failed).unwrap_or_default() {
-            let owner = hosts.get(certificate.host.as_str()).map(|host| host.number);
-            if is_operator || owner == Some(self.tenant.number()) {
-                let cause = certificate.error.as_deref().unwrap_or("The certificate has expired");
-                failures.push(DependencyFailure::new(
-                    Dependency::Certificate,
-                    &certificate.host,
-                    cause,
-                ));
-            }
-        }
-        if is_operator {
-            failures.extend(ClusterBackups::of(node).failure());
-        }
-        Ok(failures)
     }
 }
 

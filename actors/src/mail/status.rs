@@ -10,6 +10,7 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::MessageId;
 use janua_base::timestamp::Timestamp;
 use janua_services::smtp::{Mail, SmtpError};
+use janua_storage::membership::status::{Problem, ProblemKind};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
@@ -100,8 +101,13 @@ impl MailHealth {
 
     /// The warning for the readiness of the node.
     pub fn warning(&self) -> Option<&'static str> {
-        let is_sender_rejected = self.0.lock().failure.as_ref()?.is_sender_rejected;
-        Some(if is_sender_rejected { SENDER_REJECTED } else { UNAVAILABLE })
+        self.0.lock().failure.as_ref().map(MailFailure::warning)
+    }
+}
+
+impl MailFailure {
+    fn warning(&self) -> &'static str {
+        if self.is_sender_rejected { SENDER_REJECTED } else { UNAVAILABLE }
     }
 }
 
@@ -112,6 +118,19 @@ impl Runtime {
         // The leader of a tenant sends its mails.
         leave_to_leader();
         Some(self.node().mail_health.warning().is_none())
+    }
+
+    /// Returns the failure of the mail server, unless any node has sent a mail since.
+    pub async fn mail_problem(&self) -> Option<Problem> {
+        self.node().mail.relay.as_ref()?;
+        let failure = self.mail_status().await.failure?;
+        let text = format!("{} ({})", failure.warning(), failure.error);
+        Some(Problem {
+            kind: ProblemKind::Mail,
+            id: "cluster".into(),
+            text,
+            at: Some(failure.since),
+        })
     }
 
     /// Returns the state of mail delivery at all nodes that respond.
@@ -167,7 +186,9 @@ impl LocalNode {
         } else {
             drop(reply);
         }
-        let waiting = count.await.unwrap_or_default();
+        // The status of the cluster waits for this report, and has to respond although the sender hangs.
+        let waiting =
+            timeout(REPORT_DEADLINE, count).await.ok().and_then(Result::ok).unwrap_or_default();
         (self.mail_health.0.lock().clone(), waiting)
     }
 

@@ -66,7 +66,8 @@ impl Runtime {
         Some(pause.since)
     }
 
-    pub(crate) fn pause_warning(&self) -> Option<&'static str> {
+    /// Returns the warning during the pause.
+    pub fn pause_warning(&self) -> Option<&'static str> {
         self.deliveries_paused_since().map(|_| PAUSED)
     }
 }

@@ -14,6 +14,7 @@ use janua_http::capability::{Capability, Tag};
 use janua_http::endpoint::{Access, Limit, get};
 use janua_http::error::{Code, Error};
 use janua_http::openapi;
+use janua_http::problems::public_url;
 use janua_http::request::input::{Empty, Schemas, plain_text, reference};
 use janua_http::response::body::Body;
 use janua_http::response::document::Document;
@@ -104,8 +105,12 @@ pub(crate) fn object(_: &mut Schemas) -> RefOr<Schema> {
     ObjectBuilder::new().schema_type(Type::Object).build().into()
 }
 
-async fn live(_: Call, _: Empty) -> Result<Raw, Error> {
-    output::json(&Health { status: "ok" }).map(Raw)
+async fn live(call: Call, _: Empty) -> Result<Raw, Error> {
+    let mut response = output::json(&Health { status: "ok" })?;
+    if let Some(fingerprint) = call.app.cluster_fingerprint() {
+        response.headers_mut().insert(public_url::CLUSTER, fingerprint);
+    }
+    Ok(Raw(response))
 }
 
 async fn ready(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -1,15 +1,20 @@
 //! First step: finds the endpoint of a request, and applies the checks that need no caller.
 
+use std::time::Duration;
+
 use http::{HeaderValue, Method};
 
 use super::{Incoming, Sender, fetch_destination, head_checks};
 use crate::browser::cors;
 use crate::browser::same_origin::{is_foreign_simple_request, is_same_origin};
-use crate::endpoint::Endpoint;
 use crate::endpoint::router::Parameters;
+use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::hosts::{self, loopback};
 use crate::response::output::Response;
+
+/// Message of a node that has left the cluster.
+const REMOVED: &str = "This node has been removed from the cluster; use another node";
 
 /// A request with the endpoint that serves it.
 pub(crate) struct Route<'a> {
@@ -46,6 +51,13 @@ pub(crate) fn find<'a>(request: &'a Incoming<'a>) -> Result<Route<'a>, Box<Early
     }
     let found = app.find(head.listener, &head.method, head.uri.path());
     let (endpoint, parameters) = found.map_err(|error| early(None, Err(error)))?;
+    // A removed node reaches no leader, so the later steps would report a lost quorum.
+    if app.is_removed() && endpoint.access != Access::Service {
+        return Err(early(
+            Some(endpoint),
+            Err(Error::unavailable(REMOVED, Duration::from_secs(1))),
+        ));
+    }
     fetch_destination::check(endpoint, &head.headers)
         .map_err(|error| early(Some(endpoint), Err(error)))?;
     if site.is_some_and(|site| site.is_misdirected(app, endpoint, head)) {

@@ -283,12 +283,22 @@ tests:
   - name: the mail server fails
     interval: 1m
     input_series:
-      - { series: 'janua_mail_failing{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'janua_problems{job="janua", instance="a", type="mail"}', values: 0x4 1x60 }
       - { series: 'up{job="janua", instance="a"}', values: 1x70 }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="JanuaMailFailing"}', value: 1 }]
+
+  - name: the public URL leads to another cluster
+    interval: 1m
+    input_series:
+      - { series: 'janua_problems{job="janua", instance="a", type="public_url"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{ labels: '{alertname="JanuaProblem"}', value: 1 }]
 
   - name: LDAP runs fail
     interval: 1m
@@ -377,7 +387,7 @@ tests:
       - { series: 'janua_log_sync_seconds_count{job="janua", instance="a"}', values: 0+100x95 }
       - { series: 'janua_backup_age_seconds{job="janua", instance="a"}', values: 0+60x60 0+60x35 }
       - { series: 'janua_deliveries_paused{job="janua", instance="a"}', values: 0x95 }
-      - { series: 'janua_mail_failing{job="janua", instance="a"}', values: 0x95 }
+      - { series: 'janua_problems{job="janua", instance="a", type="mail"}', values: 0x95 }
       - { series: 'janua_tls_certificate_expiry_seconds{job="janua", instance="a"}', values: 7776000x95 }
       - { series: 'janua_certificates_failed{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_http_requests_total{job="janua", instance="a", route="/auth/login", status="200"}', values: 0+100x95 }

@@ -2,6 +2,15 @@
 groups:
   - name: janua
     rules:
+      # This covers every warning of the status. The other rules report the urgent ones sooner.
+      - alert: JanuaProblem
+        expr: max by (job, type) (janua_problems) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster has a problem of the type {{ $labels.type }}
+          description: "`janua cluster status` and the console's overview name it."
+
       - alert: JanuaNodeDown
         expr: up{job="janua"} == 0
         for: 2m
@@ -217,7 +226,7 @@ groups:
           description: The status of the cluster names the task, and the node's log has the cause.
 
       - alert: JanuaMailFailing
-        expr: max by (job) (janua_mail_failing) == 1
+        expr: max by (job) (janua_problems{type="mail"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -62,9 +62,9 @@ pub struct ClusterStatus {
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Health {
-    /// Every node works, and every replica has caught up.
+    /// Every node works, every replica has caught up, and neither backups nor mail fail.
     Healthy,
-    /// A node has failed or is behind. The cluster still serves all tenants.
+    /// A node, a disk, the backups or the mail server fail, or a restored cluster is paused. The cluster still serves all tenants.
     Degraded,
     /// Some tenants have no quorum.
     Unavailable,

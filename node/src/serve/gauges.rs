@@ -12,6 +12,7 @@ use janua_engine::Shards;
 use janua_http::app::App;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{LostTenant, PendingEpochChange};
+use janua_storage::membership::status::{Problem, ProblemKind};
 use metrics::gauge;
 
 /// Sets all gauges that are not maintained elsewhere.
@@ -69,6 +70,14 @@ pub fn update_cluster(app: &App) {
         if let Some(started) = backups.last_complete() {
             gauge!("janua_backup_age_seconds").set(runtime.clock().now().since(started));
         }
+    }
+}
+
+/// Sets the number of the cluster's problems of each kind.
+pub fn update_problems(problems: &[Problem]) {
+    for kind in ProblemKind::ALL {
+        let count = problems.iter().filter(|problem| problem.kind == kind).count();
+        gauge!("janua_problems", "type" => kind.name()).set(count as f64);
     }
 }
 

@@ -116,7 +116,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
         shards.get_or_init(|| storage.shards.clone());
         let (runtime, keys) = storage.start(&config, &app, clock, builder.hooks).await?;
         let running = Running {
-            sampling: monitoring.start(&app, &storage.shards),
+            monitoring: monitoring.start(&app, &storage.shards),
             addresses: (http_address, admin_address),
             local_access: access.and_then(|access| access.publish(&config.node.data_dir)),
             shards: storage.shards,

@@ -5,7 +5,6 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use janua_actors::cluster::backup::ClusterBackups;
-use janua_actors::cluster::certificates::Certificates;
 use janua_actors::cluster::load::Loads;
 use janua_actors::cluster::moves::Moves;
 use janua_base::space::SpaceState;
@@ -14,7 +13,8 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::Shards;
 use janua_http::app::{App, Services};
 use janua_services::clock::SharedClock;
-use janua_storage::membership::status::NodeFacts;
+use janua_storage::membership::status::{NodeFacts, Problem, ProblemKind};
+use tokio::sync::Notify;
 
 use super::{gauges, sampling};
 use crate::builder::RenderMetrics;
@@ -28,6 +28,8 @@ pub struct Monitoring {
     metrics: Option<RenderMetrics>,
     /// The HTTP layer, once it serves. It owns these sources.
     app: OnceLock<Weak<App>>,
+    /// Signals that `/metrics` was read.
+    scraped: Notify,
 }
 
 impl Monitoring {
@@ -40,6 +42,7 @@ impl Monitoring {
             clock,
             metrics,
             app: OnceLock::new(),
+            scraped: Notify::new(),
         })
     }
 
@@ -60,24 +63,38 @@ impl Monitoring {
                 );
                 if let Some(app) = sources.app() {
                     gauges::update_cluster(&app);
+                    sources.scraped.notify_one();
                 }
                 sources.metrics.as_ref().map(|render| render()).unwrap_or_default()
             }),
         }
     }
 
-    /// Connects the sources to the open node, and samples its load until the handle is dropped.
-    pub fn start(self: Arc<Self>, app: &Arc<App>, shards: &Arc<Shards>) -> Option<Task> {
+    /// Connects the sources to the open node. Samples its load and counts the problems until the handles are dropped.
+    pub fn start(self: Arc<Self>, app: &Arc<App>, shards: &Arc<Shards>) -> Vec<Task> {
         self.app.get_or_init(|| Arc::downgrade(app));
-        let membership = app.membership().ok()?;
+        let Ok(membership) = app.membership().cloned() else { return Vec::new() };
         let shards = shards.clone();
-        let render = self.metrics.clone();
+        let sources = self.clone();
+        membership.describe_by(Box::new(move || sources.facts(&shards)));
+        let Some(render) = self.metrics.clone() else { return Vec::new() };
         let clock = self.clock.clone();
-        membership.describe_by(Box::new(move || self.facts(&shards)));
-        let membership = membership.clone();
-        let render = render?;
         let sample = move || sampling::run(membership.clone(), render.clone(), clock.clone());
-        Some(task::named("load sampling").spawn_restarting(sample))
+        gauges::update_problems(&[]);
+        vec![
+            task::named("load sampling").spawn_restarting(sample),
+            task::named("problem count").spawn_restarting(move || self.clone().count_problems()),
+        ]
+    }
+
+    /// Counts the problems after each scrape, for the next one. The scrape itself must not wait for a node that hangs.
+    async fn count_problems(self: Arc<Self>) {
+        loop {
+            self.scraped.notified().await;
+            if let Some(app) = self.app() {
+                gauges::update_problems(&app.recent_problems().await);
+            }
+        }
     }
 
     fn round_trips(&self) -> Option<BTreeMap<u64, Duration>> {
@@ -101,30 +118,18 @@ impl Monitoring {
         let (log, state) = shards.bytes();
         let disk = shards.space().measure();
         let expires = self.certificate_expiry();
-        let mut warnings = Vec::new();
-        if let Some(app) = self.app() {
-            warnings.extend(app.membership().ok().and_then(|membership| membership.problem()));
-            warnings
-                .extend(app.document_problems.get().into_iter().flat_map(|it| it.faults.clone()));
-            warnings.extend(app.warnings());
-            if let Ok(runtime) = app.runtime() {
-                warnings.extend(ClusterBackups::of(runtime.node()).store_warnings());
-                warnings.extend(Moves::of(runtime.node()).warnings());
-                warnings.extend(Certificates::of(runtime.node()).and_then(Certificates::warning));
-            }
-        }
+        let mut problems = self.app().map(|app| problems_of_node(&app)).unwrap_or_default();
         let room = shards.room();
         let disk_state = shards.space().state();
         if let Some(room) =
             room.filter(|room| disk_state == SpaceState::Normal && room.left <= room.usable / 2)
         {
-            warnings.push(format!(
+            problems.push(ProblemKind::Cluster.problem(format!(
                 "the disk of {} has used half of its room: {} MiB are left before changes are rejected",
                 shards.space().path().display(),
                 room.left >> 20,
-            ));
+            )));
         }
-        warnings.extend(self.app().and_then(|app| app.certificate_warning()));
         NodeFacts {
             started: Some(self.started),
             round_trips: self.round_trips().unwrap_or_default(),
@@ -139,7 +144,27 @@ impl Monitoring {
             disk_path: Some(shards.space().path().display().to_string()),
             certificate_expires: expires,
             cluster_settings: self.cluster_settings.clone(),
-            warnings,
+            problems,
         }
     }
+}
+
+/// Returns the problems that only this node observes. `App::status` adds those of the whole cluster.
+fn problems_of_node(app: &App) -> Vec<Problem> {
+    let mut texts = Vec::new();
+    if let Ok(membership) = app.membership() {
+        texts.extend(membership.problem());
+        texts.extend(membership.warnings());
+    }
+    if let Some(document) = app.document_problems.get() {
+        texts.extend(document.faults.iter().chain(&document.warnings).cloned());
+    }
+    let mut problems = ProblemKind::Cluster.problems(texts);
+    if let Ok(runtime) = app.runtime() {
+        let node = runtime.node();
+        problems.extend(ProblemKind::Backup.problems(ClusterBackups::of(node).store_warnings()));
+        problems.extend(ProblemKind::Cluster.problems(Moves::of(node).warnings()));
+    }
+    problems.extend(ProblemKind::Certificate.problems(app.certificate_warning()));
+    problems
 }

@@ -134,9 +134,14 @@ fn newer_snapshot(
 
 /// Removes a damaged snapshot that is not needed: tree and log contain all its data.
 pub fn discard(core: &Core, error: &StorageError) -> Result<(), StorageError> {
+    report_damaged_snapshot(core, error);
+    Ok(core.snapshots.remove(core.shard)?)
+}
+
+/// Logs and counts a damaged snapshot. Its replacement would otherwise hide a failing disk.
+pub fn report_damaged_snapshot(core: &Core, error: &StorageError) {
     tracing::error!(shard = core.shard.0, %error, "a snapshot is damaged and will be replaced");
     metrics::counter!("janua_storage_damage_total").increment(1);
-    Ok(core.snapshots.remove(core.shard)?)
 }
 
 /// Replaces the applied entries of a stopped replica by a snapshot, because some of them are damaged.

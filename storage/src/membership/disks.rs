@@ -17,6 +17,7 @@ use tokio::time::sleep;
 
 use super::Inner;
 use super::monitor::tolerated_failures;
+use super::status::{Problem, ProblemKind};
 
 /// Interval at which voters and connections are checked during a shortage.
 const CHECK: Duration = Duration::from_millis(250);
@@ -131,7 +132,7 @@ impl Inner {
     }
 
     /// Describes each tenant beyond its quota, in the shards that this node leads.
-    pub(super) fn quota_problems(&self) -> Option<Vec<String>> {
+    pub(super) fn quota_problems(&self) -> Option<Vec<Problem>> {
         let registry = self.shards.shard(ShardId(0)).follow().ok()?;
         let mut problems = Vec::new();
         for TenantRegistryEntry { number, shard, .. } in
@@ -148,14 +149,18 @@ impl Inner {
             if let Some(accepted) = accepted
                 && let Some(tenant) = view.tenant().ok()?
             {
-                problems.push(format!(
+                let text = format!(
                     "the storage of the tenant {} is {}: it uses {} bytes, and its storageQuota is {}; \
                      only {accepted} are accepted (quota_exceeded)",
                     tenant.slug,
                     storage.state().name(),
                     storage.used,
                     storage.quota.unwrap_or_default(),
-                ));
+                );
+                problems.push(Problem {
+                    id: tenant.id.to_string(),
+                    ..ProblemKind::Quota.problem(text)
+                });
             }
         }
         Some(problems)

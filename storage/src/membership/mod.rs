@@ -143,6 +143,8 @@ struct Inner {
     rebalances: watch::Sender<u64>,
     /// This node is draining, and its replicas have moved.
     is_drained: AtomicBool,
+    /// This node has left the cluster. Each request reads it, so it does not take the lock of `identity`.
+    is_removed: AtomicBool,
     /// Planned nodes of all shards.
     shard_map: watch::Sender<ShardMap>,
     /// Signals possible changes of the cluster-wide settings.
@@ -209,6 +211,7 @@ impl Membership {
         identity.address = Some(link.address().to_owned());
         identity.write(&options.data_dir).map_err(StorageError::from)?;
         let inner = Arc::new(Inner {
+            is_removed: identity.removed.contains(&shards.node_id()).into(),
             link: link.clone(),
             secrets: Mutex::new(options.secrets.clone()),
             shard_map: watch::Sender::default(),
@@ -275,9 +278,19 @@ impl Membership {
         self.inner.warnings().into_iter().map(|(_, warning)| warning).collect()
     }
 
+    /// Returns the id of the cluster.
+    pub fn cluster_id(&self) -> [u8; 16] {
+        self.inner.identity.lock().cluster
+    }
+
+    /// True if this node has been removed from the cluster. It never serves again.
+    pub fn is_removed(&self) -> bool {
+        self.inner.is_removed.load(Ordering::Relaxed)
+    }
+
     /// Returns the reason why this node should get no requests, apart from problems of its shards.
     pub fn problem(&self) -> Option<String> {
-        if self.inner.identity.lock().removed.contains(&self.inner.me()) {
+        if self.is_removed() {
             return Some("the node has been removed from the cluster".into());
         }
         if self.inner.is_drained.load(Ordering::Relaxed) {
@@ -325,6 +338,7 @@ impl Inner {
         changed.write(&self.options.data_dir)?;
         *identity = changed;
         if nodes.contains(&self.me()) {
+            self.is_removed.store(true, Ordering::Relaxed);
             tracing::error!("this node has been removed from the cluster: stop it");
         }
         Ok(())

@@ -93,6 +93,14 @@ pub(super) struct Observations {
 impl Membership {
     /// Returns the view of this node at once.
     pub fn local_view(&self) -> LocalView {
+        // The others refuse a removed node. A report of a lost quorum would lead the operator to a needless recovery.
+        if self.is_removed() {
+            return LocalView {
+                node: self.inner.me(),
+                nodes: Vec::new(),
+                without_quorum: Vec::new(),
+            };
+        }
         self.inner.observe()
     }
 

@@ -239,9 +239,9 @@ impl Member {
     /// The nodes for which the agreement on `LATER` waits, by the warnings of the status.
     async fn awaited_nodes(&self) -> Vec<String> {
         let prefix = format!("data version {LATER} waits for ");
-        let warnings = self.membership.status().await.expect("a status").warnings;
+        let problems = self.membership.status().await.expect("a status").problems;
         let awaited =
-            warnings.iter().filter_map(|text| text.strip_prefix(&prefix)?.split_once(':'));
+            problems.iter().filter_map(|one| one.text.strip_prefix(&prefix)?.split_once(':'));
         awaited.map(|(name, _)| name.to_owned()).collect()
     }
 

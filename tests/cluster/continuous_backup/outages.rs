@@ -14,8 +14,8 @@ use reqwest::Method;
 use super::writes::{Clients, expect_state_of, users};
 use super::{Store, status, time};
 
-/// A store that hangs reports no failure, so its warning takes five minutes.
-const MAX_WARNING_DELAY: Duration = Duration::from_secs(360);
+/// Maximum time for which a call to a store that hangs delays the end of the warning.
+const MAX_HANG: Duration = Duration::from_secs(360);
 
 #[derive(Clone, Copy)]
 enum Outage {
@@ -34,7 +34,7 @@ impl Store {
     fn begin_outage(&self, outage: Outage, node: &Node) {
         match (&self.server, outage) {
             (None, Outage::Failure) => self.mount("file"),
-            (None, Outage::Hang) => node.faults().slow_disk(2 * MAX_WARNING_DELAY),
+            (None, Outage::Hang) => node.faults().slow_disk(MAX_HANG / 3),
             (None, Outage::Full) => node.faults().fill_disk(),
             (Some(server), Outage::Failure) => server.signal("KILL"),
             (Some(server), Outage::Hang) => server.signal("STOP"),
@@ -76,7 +76,7 @@ async fn survive(outage: Outage) {
 
     let clients = Clients::start([(&node.api, "default")]);
     store.begin_outage(outage, &node);
-    wait::within(MAX_WARNING_DELAY, "the status has a warning", async || {
+    wait::until("the status has a warning", async || {
         status(&node).await["warnings"].to_string().find("continuous backup lacks")
     })
     .await;
@@ -86,7 +86,7 @@ async fn survive(outage: Outage) {
     let before = compactions();
     wait::until("the log is gone", async || (compactions() > before + 1).then_some(())).await;
     store.end_outage(outage, &node);
-    wait::within(MAX_WARNING_DELAY, "the warning ends", async || {
+    wait::within(MAX_HANG, "the warning ends", async || {
         (node.metric("janua_backup_failing").await == Some(0.0)).then_some(())
     })
     .await;

@@ -161,6 +161,8 @@ async fn one_backup_on_three_machines_is_degraded_until_they_form_one_cluster() 
         fs::remove_dir_all(node.data_dir()).unwrap();
         node.restart_with(&["--set", &format!("cluster.secret={SECRET}")]).await;
     }
+    let resume = Janua::command(["cluster", "resume"]).against(&nodes[0]);
+    resume.with("JANUA_OPERATOR_TOKEN", OPERATOR_TOKEN).run().await.expect_success();
     wait::until("one healthy cluster remains", async || {
         let status = status(&nodes[0]).await;
         (status.is_healthy() && status.nodes("member").len() == 3).then_some(())

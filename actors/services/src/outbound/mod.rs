@@ -101,6 +101,19 @@ impl Outbound {
         Box::pin(async move { self.send_as(request, source, None, None).await })
     }
 
+    /// Reads a URL from the operator's configuration, whose host may have any address. Returns `None` without a response
+    /// of that host.
+    pub async fn get_configured(&self, url: &str) -> Option<Response> {
+        let url = Url::parse(url).ok()?;
+        // Without TLS, a page of the outgoing proxy would look like a response of the host.
+        let is_proxied = self.settings.proxy.is_some() && !self.settings.bypasses_proxy(&url);
+        if is_proxied && url.scheme() != "https" {
+            return None;
+        }
+        let request = oauth2::http::Request::get(url.as_str()).body(Vec::new()).ok()?;
+        self.send_as(request, UrlSource::Server, url.host_str(), None).await.ok()
+    }
+
     /// Sends a request like `send`, to a server that may have a private certificate authority. `named` is a host
     /// from the operator's configuration, which may have any address.
     pub(crate) async fn send_as(

@@ -22,7 +22,7 @@ use crate::runtime::LocalNode;
 
 /// Number of intervals after which the store counts as failing.
 const OVERDUE_INTERVALS: u32 = 6;
-/// Lag from which every node warns.
+/// Lag from which a node warns, however long the interval is.
 const MAX_LAG: Duration = Duration::from_secs(300);
 /// An increment that is due within this time starts in the present round, so that the interval is kept.
 const LOOK_AHEAD: Duration = Duration::from_millis(500);
@@ -201,7 +201,8 @@ impl<'a> ClusterBackups<'a> {
         let continuous = self.continuous()?;
         let lag = self.lag()?;
         let failure = continuous.progress.lock().failure.clone();
-        let is_late = lag >= MAX_LAG || failure.is_some() && lag >= continuous.overdue();
+        // The lag alone decides, because a store that hangs reports no failure.
+        let is_late = lag >= continuous.overdue().min(MAX_LAG);
         let cause =
             failure.unwrap_or_else(|| "check the store, and the quorum of all shards".into());
         is_late.then(|| {

@@ -6,7 +6,7 @@ use janua_base::ids::TenantNumber;
 use janua_state::cluster::backups::{
     Backup, BackupResult, BackupWarningTimes, SendBackupWarning, WARNING_INTERVAL,
 };
-use janua_state::identity::failures::{Dependency, DependencyFailure};
+use janua_storage::membership::status::{Problem, ProblemKind};
 
 use super::ClusterBackups;
 use crate::error::RequestError;
@@ -32,9 +32,9 @@ impl ClusterBackups<'_> {
         }
     }
 
-    /// The problems of the store, for the status.
+    /// The problems of the store that this node observes.
     pub fn store_warnings(self) -> Vec<String> {
-        self.problems()
+        self.file_warnings()
             .into_iter()
             .chain(self.inspection_warning())
             .chain(self.lag_warning())
@@ -42,7 +42,7 @@ impl ClusterBackups<'_> {
     }
 
     /// Failed deletions and missing files. Only the node of the last backup reports them.
-    fn problems(self) -> Vec<String> {
+    fn file_warnings(self) -> Vec<String> {
         let Some(schedule) = self.schedule() else { return Vec::new() };
         let writer = self.records().and_then(|records| Some(records.last_ended()?.node));
         if writer != Some(self.node.shards.shards().node_id()) {
@@ -56,14 +56,19 @@ impl ClusterBackups<'_> {
         self.warning() == Some(FAILING) || !self.store_warnings().is_empty()
     }
 
-    /// The most important problem of the store, with its cause. Only operators may read it.
-    pub fn failure(self) -> Option<DependencyFailure> {
-        let warning = self.warning().map(String::from).or_else(|| self.store_warnings().pop())?;
-        let (at, cause) = match self.records()?.last_ended().and_then(|last| last.end.clone()) {
-            Some((at, BackupResult::Failed(cause))) => (Some(at), cause),
-            _ => (None, warning),
-        };
-        Some(DependencyFailure { at, ..DependencyFailure::new(Dependency::Backup, "", cause) })
+    /// The reason why the last backup is missing, with its cause. Only operators may read it.
+    pub fn problem(self) -> Option<Problem> {
+        let warning = self.warning()?;
+        let end = self.records()?.last_ended().and_then(|last| last.end.clone());
+        Some(match end {
+            Some((at, BackupResult::Failed(cause))) => {
+                let text = format!(
+                    "the last scheduled backup has failed: {cause}; see GET /admin/backups"
+                );
+                Problem { at: Some(at), ..ProblemKind::Backup.problem(text) }
+            }
+            _ => ProblemKind::Backup.problem(warning),
+        })
     }
 
     /// The advice for a store on the disk of this node's data.

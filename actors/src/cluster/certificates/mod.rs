@@ -16,6 +16,7 @@ use janua_services::x509::{self, FileCertificate};
 use janua_state::cluster::certificates::{HostCertificate, RenewCertificate};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
+use janua_storage::membership::status::{Problem, ProblemKind};
 use rustls::sign::CertifiedKey;
 use url::Url;
 use zeroize::Zeroizing;
@@ -74,13 +75,16 @@ impl<'a> Certificates<'a> {
         self.list().into_iter().flatten().filter(|one| one.has_failed(now)).collect()
     }
 
-    /// Returns the warning of the status, which names the first hosts with a failure.
-    pub fn warning(self) -> Option<String> {
-        let hosts: Vec<_> = self.failed().into_iter().take(10).map(|one| one.host).collect();
-        let hosts = Some(hosts.join(", ")).filter(|hosts| !hosts.is_empty())?;
-        Some(format!(
-            "the certificate of {hosts} has failed: `janua certificate list` has the reason"
-        ))
+    /// Returns a problem for each certificate that has failed. Its id is the host.
+    pub fn problems(self) -> Vec<Problem> {
+        let describe = |HostCertificate { host, error, .. }| {
+            let cause = error.unwrap_or_else(|| "it has expired".into());
+            let text = format!(
+                "the certificate of {host} has failed: {cause}; see `janua certificate list`"
+            );
+            Problem { id: host, ..ProblemKind::Certificate.problem(text) }
+        };
+        self.failed().into_iter().map(describe).collect()
     }
 
     /// True while a restored cluster sends nothing to the authority.

@@ -67,7 +67,7 @@ pub fn capability() -> Capability {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
-    let status = call.app.membership()?.status().await.map_err(unavailable)?;
+    let status = call.app.status().await?;
     describe(&call, &status).await
 }
 
@@ -82,7 +82,9 @@ async fn describe(call: &Call, status: &Status) -> Result<Data<Cluster>, Error> 
 async fn advice(call: &Call, nodes: usize) -> Result<Vec<String>, Error> {
     let of_member = call.app.settings.member_advice.clone().filter(|_| nodes > 1);
     let of_store = ClusterBackups::of(call.app.runtime()?.node()).advice().await;
-    Ok(call.app.settings.advice.iter().cloned().chain(of_store).chain(of_member).collect())
+    let of_url = call.app.public_url_advice().await;
+    let of_settings = call.app.settings.advice.iter().cloned();
+    Ok(of_settings.chain(of_url).chain(of_store).chain(of_member).collect())
 }
 
 async fn change(
@@ -91,7 +93,7 @@ async fn change(
 ) -> Result<Data<Cluster>, Error> {
     let change = SetPlacement::from(body);
     call.app.runtime()?.cluster(&call.context(), &change).await?;
-    let mut status = call.app.membership()?.status().await.map_err(unavailable)?;
+    let mut status = call.app.status().await?;
     // While the leader changes, this node's replica may not have the change yet.
     status.placement = change.merge(status.placement);
     describe(&call, &status).await

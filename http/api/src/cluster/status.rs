@@ -41,8 +41,8 @@ pub struct Cluster {
     repair_after: Option<u32>,
     /// True if all replicas and leaders are on their planned nodes.
     balanced: bool,
-    /// Verdict about the cluster. It is `degraded` if a node has failed or is behind, and
-    /// `unavailable` if a shard has no quorum.
+    /// Verdict about the cluster. It is `degraded` if the data has lost protection or mail is not
+    /// sent, and `unavailable` if a shard has no quorum.
     health: ClusterHealth,
     /// Number of further nodes that may fail, whichever they are.
     #[schema(example = 1)]
@@ -73,9 +73,9 @@ pub struct Cluster {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ClusterHealth {
-    /// Every node works, every shard serves, and every replica has caught up.
+    /// Every node works, every replica has caught up, and neither backups nor mail fail.
     Healthy,
-    /// A node has failed or is behind, or a leader is changing. Every shard has a quorum.
+    /// A node, a disk, the backups or the mail server fail, or a restored cluster is paused. Every shard has a quorum.
     Degraded,
     /// A shard has no quorum of replicas that have caught up.
     Unavailable,
@@ -352,7 +352,7 @@ impl Cluster {
             },
             tolerated_failures: status.tolerated_failures,
             tolerated_zone_failures: status.tolerated_zone_failures,
-            warnings: status.warnings.clone(),
+            warnings: status.problems.iter().map(|problem| problem.text.clone()).collect(),
             advice,
             deliveries_paused_at,
             backup_lag_seconds: None,

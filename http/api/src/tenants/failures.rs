@@ -1,14 +1,16 @@
-//! The failing dependencies of the tenant of the request.
+//! The failing dependencies of the tenant of the request, and the problems of the cluster that the caller may see.
 
+use janua_actors::routing::hosts::Hosts;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::request::input::Empty;
 use janua_http::response::output::Data;
-use janua_identity::failures::{Failures, NamedFailure};
+use janua_identity::failures::{Failures, MAX_OF_KIND, NamedFailure};
 use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::Principal;
-use janua_state::identity::failures::{Dependency, DependencyFailure};
+use janua_state::identity::failures::DependencyFailure;
+use janua_storage::membership::status::{Problem, ProblemKind};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -17,26 +19,76 @@ pub(super) async fn show(call: Call, _: Empty) -> Result<Data<TenantFailures>, E
         call.context().authorization.principal,
         Principal::Operator | Principal::Administrator { role: Role::Operator, .. }
     );
-    let mut failures = Failures::of(call.tenant()?).list(is_operator).await?;
-    if is_operator && let Some(cause) = call.app.certificate_warning() {
-        failures.push((DependencyFailure::new(Dependency::Certificate, "", cause), None));
+    let own = Failures::of(call.tenant()?).list().await?;
+    let problems = if is_operator {
+        call.app.problems().await.to_vec()
+    } else {
+        affecting_tenant(&call, &call.app.recent_problems().await).await?
+    };
+    let mut failures = Vec::new();
+    for kind in ProblemKind::ALL {
+        let of_kind = problems.iter().filter(|problem| problem.kind == kind);
+        failures.extend(of_kind.take(MAX_OF_KIND).map(TenantFailure::from));
     }
-    Ok(Data(TenantFailures { failures: failures.into_iter().map(Into::into).collect() }))
+    failures.extend(own.into_iter().map(TenantFailure::from));
+    Ok(Data(TenantFailures { failures }))
 }
 
-/// The external systems that fail.
+/// Returns the problems of the cluster that affect the tenant of the request.
+///
+/// Invariant: a tenant reads the operator's text only if the subject is its own. Other texts name nodes and paths, and the
+/// reply of the cluster's mail server may concern another tenant.
+async fn affecting_tenant(call: &Call, problems: &[Problem]) -> Result<Vec<Problem>, Error> {
+    let tenant = call.tenant()?;
+    let has_own_delivery = tenant.settings().await?.mail.has_own_delivery();
+    let hosts = Hosts::of(tenant.node()).all();
+    let number = tenant.number();
+    let mut shown = Vec::new();
+    for problem in problems {
+        let notice = |text: &str| problem.kind.problem(format!("{text}. Contact the operator"));
+        let for_tenant = match problem.kind {
+            ProblemKind::Disk => {
+                notice("Changes may be rejected, because a disk of the cluster is full")
+            }
+            ProblemKind::Paused => {
+                notice("The cluster was restored, and sends no emails or webhooks yet")
+            }
+            ProblemKind::Mail if !has_own_delivery => Problem {
+                id: problem.id.clone(),
+                at: problem.at,
+                ..notice("The mail server of the cluster accepts no emails")
+            },
+            ProblemKind::PublicUrl if call.base_url() == call.app.settings.public_url => {
+                notice("The address of the cluster leads to another server")
+            }
+            ProblemKind::Certificate
+                if hosts.get(problem.id.as_str()).is_some_and(|host| host.number == number) =>
+            {
+                problem.clone()
+            }
+            ProblemKind::Quota if problem.id == tenant.id().as_str() => problem.clone(),
+            _ => continue,
+        };
+        if !shown.contains(&for_tenant) {
+            shown.push(for_tenant);
+        }
+    }
+    Ok(shown)
+}
+
+/// The external systems that fail, and the problems of the cluster.
 #[derive(Serialize, ToSchema)]
 pub struct TenantFailures {
     /// At most 100 failures of each type; empty if everything works.
     failures: Vec<TenantFailure>,
 }
 
-/// An external system that fails.
+/// An external system that fails, or a problem of the cluster.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TenantFailure {
-    /// Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, `certificate` or
-    /// `backup`.
+    /// Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook` or `webhook`. The problems of
+    /// the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
     #[serde(rename = "type")]
     #[schema(example = "provider")]
     kind: &'static str,
@@ -62,5 +114,18 @@ impl From<NamedFailure> for TenantFailure {
         let name = name.unwrap_or_else(|| id.clone());
         let organization_id = organization.map(|id| id.to_string());
         Self { kind: dependency.name(), id, name, organization_id, cause, at }
+    }
+}
+
+impl From<&Problem> for TenantFailure {
+    fn from(Problem { kind, id, text, at }: &Problem) -> Self {
+        Self {
+            kind: kind.name(),
+            id: id.clone(),
+            name: id.clone(),
+            organization_id: None,
+            cause: text.clone(),
+            at: *at,
+        }
     }
 }

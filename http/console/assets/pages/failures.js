@@ -1,9 +1,11 @@
-/** The external systems that fail, for the overview and for their own pages. */
+/** The external systems that fail and the problems of the cluster, for the overview and for their own pages. */
 
 import { Notice, status, time } from '../components/index.js';
 import { allows, fill, html, link, request, t, useQuery } from '../lib/index.js';
 
 /** @typedef {Api.TenantFailure} Failure */
+
+const clusterPage = () => allows('operator') && 'cluster';
 
 /** @type {Record<string, { text: string, page: (failure: Failure) => string | false }>} */
 const TYPES = {
@@ -21,8 +23,14 @@ const TYPES = {
   sms: { text: t('The SMS webhook fails. Users receive no text messages.'), page: () => 'sign-in/registration' },
   hook: { text: t('The {name} hook fails.'), page: () => allows('admin') && 'hooks' },
   webhook: { text: t('A webhook of {name} is failing.'), page: ({ id }) => `webhooks/${id}` },
-  certificate: { text: t('The certificate {name} needs attention.'), page: () => allows('operator') && 'cluster' },
-  backup: { text: t('The backups need attention.'), page: () => 'backups' },
+  certificate: { text: t('The certificate {name} needs attention.'), page: clusterPage },
+  backup: { text: t('The backups need attention.'), page: ({ at }) => (at ? 'backups' : 'cluster') },
+  node: { text: t('A node needs attention.'), page: clusterPage },
+  disk: { text: t('A disk is full.'), page: clusterPage },
+  paused: { text: t('Webhooks, emails and backups are paused.'), page: clusterPage },
+  public_url: { text: t('Links in emails are wrong.'), page: clusterPage },
+  quota: { text: t('A storage quota is exceeded.'), page: clusterPage },
+  cluster: { text: t('The cluster needs attention.'), page: clusterPage },
 };
 
 /**

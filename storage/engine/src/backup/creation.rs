@@ -363,7 +363,8 @@ fn sound_snapshot(shard: &Shard) -> Result<Option<SnapshotFile>, StorageError> {
     let Some(snapshot) = core.snapshots.current(shard.id())? else { return Ok(None) };
     match snapshot.verify(shard.id(), || ControlFlow::Continue(())) {
         Ok(()) => Ok(Some(snapshot)),
-        Err(StorageError::Damaged(_)) => {
+        Err(error @ StorageError::Damaged(_)) => {
+            crate::tree_loading::report_damaged_snapshot(core, &error);
             let (_, taken) = core.take_snapshot(&*core.tree()?)?;
             Ok(Some(taken))
         }

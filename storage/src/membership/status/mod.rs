@@ -1,6 +1,7 @@
 //! The status of the cluster, and the load of its nodes. One node collects both from all that it reaches.
 
-mod problems;
+mod problem;
+mod texts;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +18,7 @@ use janua_state::cluster::{PlacementSettings, Topology};
 use janua_state::frame::view::View;
 use serde::{Deserialize, Serialize};
 
-use self::problems::{disputes, warnings};
+pub use self::problem::{Problem, ProblemKind};
 use super::control::{ControlRequest, ControlResponse, Report};
 use super::exclusions::members_without_room;
 use super::monitor::{MAX_ELECTIONS, tolerated_failures};
@@ -63,7 +64,7 @@ pub struct NodeFacts {
     /// The settings that must be equal on all nodes, by their keys. They contain no secret.
     pub cluster_settings: BTreeMap<String, String>,
     /// Problems that the operator has to correct.
-    pub warnings: Vec<String>,
+    pub problems: Vec<Problem>,
 }
 
 /// A node's part of the status.
@@ -77,8 +78,8 @@ pub struct NodeReport {
     facts: NodeFacts,
     /// Description of the node's lack of disk space.
     disk_problem: Option<String>,
-    /// Descriptions of the tenants that are lost, beyond their quotas, or in an epoch change.
-    tenant_problems: Vec<String>,
+    /// The tenants that are lost, beyond their quotas, or in an epoch change.
+    tenant_problems: Vec<Problem>,
     /// Descriptions of the node's damaged files, bad replicas and failed tasks, and of foreign nodes.
     faults: Vec<String>,
     /// Reason why the node's storage has stopped, in whole or in part, or is about to stop.
@@ -109,9 +110,9 @@ pub struct Sample {
 /// Verdict about the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Health {
-    /// Every node works, every shard serves, and every replica has caught up.
+    /// Every node works, every replica has caught up, and neither backups nor mail fail.
     Healthy,
-    /// A node has failed or is behind, replicas differ, or a leader is changing. Every shard has a quorum.
+    /// A [degrading](ProblemKind::is_degrading) problem exists. Every shard has a quorum.
     Degraded,
     /// A shard has no quorum of replicas that have caught up.
     Unavailable,
@@ -136,7 +137,7 @@ pub struct Status {
     /// Number of further zones that may fail, whichever they are.
     pub tolerated_zone_failures: usize,
     /// Problems that the operator has to correct.
-    pub warnings: Vec<String>,
+    pub problems: Vec<Problem>,
     /// The last elections that running nodes have observed, newest first.
     pub elections: Vec<Election>,
     /// Nodes, without removed ones. A node that has not responded has empty facts.
@@ -192,7 +193,7 @@ impl Membership {
         join_all(calls).await
     }
 
-    /// Returns the state of the cluster. Requests a report from every node.
+    /// Returns the state of the cluster, with the problems of its nodes. Requests a report from every node.
     pub async fn status(&self) -> Result<Status, StorageError> {
         let inner = &self.inner;
         let recorded = inner.nodes()?;
@@ -200,10 +201,6 @@ impl Membership {
         let reports: Reports = join_all(calls).await.into_iter().flatten().collect();
         let nodes = inner.observe_nodes(&recorded);
         let shards = inner.shard_statuses(&reports)?;
-        let works = |id: u64| {
-            reports.get(&id).is_some_and(|report| report.stopped.is_none())
-                && shards.iter().all(|shard| shard.serves && !shard.is_behind(id))
-        };
         let voters_of = |shard: &ShardStatus| match &shard.leader {
             Some((_, members)) => {
                 let established = members.established_voters.clone();
@@ -225,20 +222,7 @@ impl Membership {
         });
         let (tolerated, tolerated_zones): (Vec<_>, Vec<_>) = tolerated.unzip();
         let tolerated = tolerated.into_iter().min().flatten();
-        let differences = disputes(&inner.shards, &nodes, &inner.all_nodes()?);
-        let health = match tolerated {
-            None => Health::Unavailable,
-            Some(_) if !differences.is_empty() => Health::Degraded,
-            Some(_)
-                if reports
-                    .values()
-                    .any(|report| report.disk_problem.is_some() || !report.faults.is_empty()) =>
-            {
-                Health::Degraded
-            }
-            Some(_) if nodes.iter().all(|one| works(one.node.id)) => Health::Healthy,
-            Some(_) => Health::Degraded,
-        };
+        let differences = texts::disputes(&inner.shards, &nodes, &inner.all_nodes()?);
         let facts = |id| reports.get(&id).map(|report| report.facts.clone()).unwrap_or_default();
         let cluster = inner.identity.lock().cluster;
         let settings = inner.cluster_settings()?;
@@ -269,28 +253,39 @@ impl Membership {
                     .any(|plan| plan.voters.contains(node) || plan.learners.contains(node))
         };
         let working = reports.iter().filter(|(_, report)| report.stopped.is_none());
-        let room_warnings = problems::without_room(&recorded, &without_room);
-        Ok(Status {
+        let problems = [
+            ProblemKind::Node.problems(differences),
+            ProblemKind::Cluster.problems(texts::awaited_nodes(&recorded, inner.target_version())),
+            texts::of_nodes(&nodes, &shards, &reports),
+            ProblemKind::Cluster.problems(texts::without_room(&recorded, &without_room)),
+            ProblemKind::Cluster.problems(zone_warnings),
+        ];
+        let mut status = Status {
             working: working.map(|(node, _)| *node).filter(can_hold).collect(),
             cluster,
             agreed: settings.version,
             placement,
             is_balanced,
-            health,
+            health: if tolerated.is_some() { Health::Healthy } else { Health::Unavailable },
             tolerated_failures: tolerated.unwrap_or_default(),
             tolerated_zone_failures: tolerated_zones.into_iter().min().unwrap_or_default(),
-            warnings: [
-                differences,
-                problems::awaited_nodes(&recorded, inner.target_version()),
-                warnings(&nodes, &shards, &reports),
-                room_warnings,
-                zone_warnings,
-            ]
-            .concat(),
+            problems: Vec::new(),
             elections: elections(&reports),
             nodes: nodes.iter().map(|one| (one.clone(), facts(one.node.id))).collect(),
             shards,
-        })
+        };
+        status.add_problems(problems.concat());
+        Ok(status)
+    }
+}
+
+impl Status {
+    /// Adds problems, and lowers the health accordingly.
+    pub fn add_problems(&mut self, problems: Vec<Problem>) {
+        if self.health == Health::Healthy && problems.iter().any(|one| one.kind.is_degrading()) {
+            self.health = Health::Degraded;
+        }
+        self.problems.extend(problems);
     }
 }
 
@@ -320,13 +315,13 @@ impl Inner {
             shards: self.report(),
             voters: voters.collect(),
             disk_problem: self.disk_problem(),
-            tenant_problems: [self.quota_problems(), self.recovery_problems()]
-                .into_iter()
-                .flatten()
-                .flatten()
-                .collect(),
+            tenant_problems: [
+                self.quota_problems().unwrap_or_default(),
+                ProblemKind::Cluster.problems(self.recovery_problems().unwrap_or_default()),
+            ]
+            .concat(),
             faults: [
-                problems::damage(&self.shards),
+                texts::damage(&self.shards),
                 self.foreign_nodes.lock().clone(),
                 task::recent_failures(std::time::Instant::now()),
             ]

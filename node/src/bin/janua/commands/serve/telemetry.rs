@@ -121,6 +121,7 @@ const GAUGES: &[(&str, &str)] = &[
         "janua_stored_bytes",
         "Size of the records of this node, less what the compression of events saves",
     ),
+    ("janua_problems", "Warnings in the status of the cluster, as of the previous scrape"),
     ("janua_ready", "1 if the node is ready for requests"),
     ("janua_mail_failing", "1 while the mail server accepts no mail, else 0"),
     ("janua_replicas_behind", "Replicas on this node that have not caught up with a leader"),

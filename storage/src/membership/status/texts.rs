@@ -6,7 +6,7 @@ use janua_base::version::{DEFAULT_TARGET, NEWEST};
 use janua_engine::Shards;
 use janua_state::cluster::Node;
 
-use super::{Reports, ShardStatus, Status};
+use super::{Problem, ProblemKind, Reports, ShardStatus, Status};
 use crate::membership::Reachability;
 use crate::membership::repair::name_of;
 
@@ -15,38 +15,45 @@ const MIXED_VERSIONS: &str =
     "; none is rebuilt while the nodes run different versions, so upgrade no further node";
 
 /// Collects the problems of the nodes. A problem that all reporting nodes share appears once.
-pub(super) fn warnings(
+pub(super) fn of_nodes(
     nodes: &[Reachability],
     shards: &[ShardStatus],
     reports: &Reports,
-) -> Vec<String> {
-    let mut all = Vec::new();
-    all.extend(list(shards, |shard| !shard.serves).map(|list| format!("no leader serves {list}")));
+) -> Vec<Problem> {
+    let leaderless = list(shards, |shard| !shard.serves);
+    let mut all =
+        ProblemKind::Node.problems(leaderless.map(|list| format!("no leader serves {list}")));
     for Reachability { node, is_reachable, .. } in nodes {
+        let name = &node.name;
+        let of_node =
+            |kind: ProblemKind, text: String| Problem { id: name.clone(), ..kind.problem(text) };
         if !is_reachable {
-            all.push(format!("{} is unreachable", node.name));
+            all.push(of_node(ProblemKind::Node, format!("{name} is unreachable")));
         } else if !reports.contains_key(&node.id) {
-            all.push(format!("{} does not report its status", node.name));
+            all.push(of_node(ProblemKind::Node, format!("{name} does not report its status")));
         }
         let Some(report) = reports.get(&node.id) else { continue };
         let behind = list(shards, |shard| report.stopped.is_none() && shard.is_behind(node.id));
-        all.extend(behind.map(|list| format!("{} is behind in {list}", node.name)));
-        all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
-        all.extend(report.disk_problem.iter().map(|problem| format!("{}: {problem}", node.name)));
+        all.extend(
+            behind.map(|list| of_node(ProblemKind::Node, format!("{name} is behind in {list}"))),
+        );
+        let named = |kind: ProblemKind, text: &String| of_node(kind, format!("{name}: {text}"));
+        all.extend(report.stopped.iter().map(|reason| named(ProblemKind::Node, reason)));
+        all.extend(report.disk_problem.iter().map(|text| named(ProblemKind::Disk, text)));
         all.extend(report.tenant_problems.iter().cloned());
-        all.extend(report.faults.iter().map(|problem| format!("{}: {problem}", node.name)));
-        for warning in &report.facts.warnings {
-            if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
-                all.push(format!("{}: {warning}", node.name));
-            } else if !all.contains(warning) {
-                all.push(warning.clone());
+        all.extend(report.faults.iter().map(|text| named(ProblemKind::Node, text)));
+        for problem in &report.facts.problems {
+            if !reports.values().all(|other| other.facts.problems.contains(problem)) {
+                all.push(Problem { text: format!("{name}: {}", problem.text), ..problem.clone() });
+            } else if !all.contains(problem) {
+                all.push(problem.clone());
             }
         }
     }
     if has_mixed_versions(nodes) {
-        all.push("the nodes run different versions of the program".into());
+        all.push(ProblemKind::Cluster.problem("the nodes run different versions of the program"));
     }
-    all.extend(differing_settings(nodes, reports));
+    all.extend(ProblemKind::Cluster.problems(differing_settings(nodes, reports)));
     all
 }
 
