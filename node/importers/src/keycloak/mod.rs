@@ -163,6 +163,7 @@ impl Source for Keycloak {
         let membership = |id: &String| Membership {
             organization: id.clone(),
             roles: vec!["member".into()],
+            permissions: Vec::new(),
             joined_at: None,
         };
         user.line.memberships = (!elements(&self.realm.fields["organizations"]).is_empty())
