@@ -1985,7 +1985,7 @@ class TenantColors(Model):
 
 
 class TenantFailure(Model):
-    """An external system that fails."""
+    """An external system that fails, or a problem of the cluster."""
 
     at: AwareDatetime | None = Field(...)
     """Time of a failed attempt; `null` if none is recorded."""
@@ -1999,13 +1999,13 @@ class TenantFailure(Model):
     """The organization to which it belongs; `null` for the tenant itself."""
     type: str
     """
-    Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, `certificate` or
-    `backup`.
+    Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook` or `webhook`. The problems of
+    the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
     """
 
 
 class TenantFailures(Model):
-    """The external systems that fail."""
+    """The external systems that fail, and the problems of the cluster."""
 
     failures: list[TenantFailure]
     """At most 100 failures of each type; empty if everything works."""
@@ -3728,8 +3728,8 @@ class Cluster(Model):
     """The last 50 elections that running nodes have observed, newest first."""
     health: Literal["healthy", "degraded", "unavailable"] | str
     """
-    Verdict about the cluster. It is `degraded` if a node has failed or is behind, and
-    `unavailable` if a shard has no quorum.
+    Verdict about the cluster. It is `degraded` if the data has lost protection or mail is not
+    sent, and `unavailable` if a shard has no quorum.
     """
     leader_zones: list[str] = Field(..., alias="leaderZones")
     """Zones whose nodes lead the shards; empty for all zones."""

@@ -2247,7 +2247,8 @@ class UploadPictureRequest(TypedDict):
 class UserLine(TypedDict):
     """
     A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
-    present is complete.
+    present is complete. An empty text removes the email address, the username, a name, the phone number, the picture or
+    the language.
     """
 
     app_metadata: NotRequired[dict[str, Any] | None]
@@ -3202,7 +3203,8 @@ class CreateTenantRequest(TypedDict):
 class ImportLine(TypedDict):
     """
     A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
-    present is complete.
+    present is complete. An empty text removes the email address, the username, a name, the phone number, the picture or
+    the language.
     """
 
     app_metadata: NotRequired[dict[str, Any] | None]

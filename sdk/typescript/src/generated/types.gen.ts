@@ -1742,8 +1742,8 @@ export type Cluster = {
      */
     elections: Array<ClusterElection>;
     /**
-     * Verdict about the cluster. It is `degraded` if a node has failed or is behind, and
-     * `unavailable` if a shard has no quorum.
+     * Verdict about the cluster. It is `degraded` if the data has lost protection or mail is not
+     * sent, and `unavailable` if a shard has no quorum.
      */
     health: ClusterHealth;
     /**
@@ -5681,7 +5681,8 @@ export type ImportError = {
 
 /**
  * A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
- * present is complete.
+ * present is complete. An empty text removes the email address, the username, a name, the phone number, the picture or
+ * the language.
  */
 export type ImportLine = {
     /**
@@ -10645,7 +10646,7 @@ export type TenantColors = {
 };
 
 /**
- * An external system that fails.
+ * An external system that fails, or a problem of the cluster.
  */
 export type TenantFailure = {
     /**
@@ -10669,14 +10670,14 @@ export type TenantFailure = {
      */
     organizationId: string | null;
     /**
-     * Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, `certificate` or
-     * `backup`.
+     * Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook` or `webhook`. The problems of
+     * the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
      */
     type: string;
 };
 
 /**
- * The external systems that fail.
+ * The external systems that fail, and the problems of the cluster.
  */
 export type TenantFailures = {
     /**
@@ -11969,7 +11970,8 @@ export type UserGroups = PageInfo & {
 
 /**
  * A user to be imported. A line with an unknown field fails. An absent field changes nothing, and a list that is
- * present is complete.
+ * present is complete. An empty text removes the email address, the username, a name, the phone number, the picture or
+ * the language.
  */
 export type UserLine = {
     /**
