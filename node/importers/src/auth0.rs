@@ -162,6 +162,7 @@ impl Auth0 {
                 }),
             }
         }
+        user.line.has_password = (user.shows_identities && !has_password).then_some(false);
         if has_password && user.line.password_hash.is_none() {
             user.add_problem(Code::PasswordLost, "--passwords has no hash for this user");
         }

@@ -103,6 +103,8 @@ fn user(row: &Value) -> ExportedUser {
     if let Some(digest) = text(&row["password_digest"]) {
         let hasher = text(&row["password_hasher"]).unwrap_or_default();
         user.set_password(hash(&hasher, digest));
+    } else if row.get("password_digest").is_some() {
+        user.line.has_password = Some(false);
     }
     for name in ["public_metadata", "private_metadata", "unsafe_metadata"] {
         if text(&row[name]).is_some_and(|json| json != "{}") {

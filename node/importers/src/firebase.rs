@@ -126,7 +126,12 @@ impl Firebase {
         user.shows_identities = true;
         user.set_full_name(text(&record["displayName"]));
         match (text(&record["passwordHash"]).as_deref(), &self.config) {
-            (None, _) => {}
+            // Firebase exports only its own kind of hashes, and lists the provider `password` for the others.
+            (None, _) => {
+                let accounts = elements(&record["providerUserInfo"]);
+                let has_other_hash = accounts.iter().any(|it| it["providerId"] == "password");
+                user.line.has_password = (!has_other_hash).then_some(false);
+            }
             (Some(REDACTED), _) => {
                 let message = "The hash is redacted; export with the permission firebaseauth.configs.getHashConfig";
                 user.add_problem(Code::PasswordLost, message);

@@ -154,6 +154,7 @@ impl Supabase {
             avatar: first(&["avatar_url", "picture"]),
             created_at: text(&row["created_at"]).map(rfc_3339),
             password_hash: text(&row["encrypted_password"]),
+            has_password: is_set("encrypted_password").filter(|is_set| !is_set),
             suspended: text(&row["banned_until"])
                 .map_or(is_set("banned_until").into(), |end| self.is_banned(end)),
             ..ImportLine::default()

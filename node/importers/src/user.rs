@@ -174,25 +174,14 @@ impl ImportLine {
         }
     }
 
-    /// The line for a rejected user. It fails, but `--overwrite` still suspends the account, and ends its memberships
-    /// and a password that the source has replaced.
-    pub fn restrictions(&self) -> Option<Value> {
-        let mut line = serde_json::json!({
-            "externalId": self.external_id,
-            "suspended": self.suspended,
-            "suspendFor": self.suspend_for,
-            "passwordHash": self.password_hash,
-            "hasPassword": self.has_password,
-            "passwordMigration": self.password_migration,
-            "totpSecret": self.totp_secret,
-            "ssoOnly": self.sso_only,
-            "memberships": self.memberships,
-        });
-        line.as_object_mut()?.retain(|_, value| !value.is_null());
-        let states_password = self.password_hash.is_some()
-            || self.has_password.is_some()
-            || self.password_migration.is_some();
-        (self.may_suspend() || states_password || self.memberships.is_some()).then_some(line)
+    /// The line for a rejected user, without the profile. It fails, but `--overwrite` still takes access away.
+    pub fn restrictions(&self) -> Value {
+        let mut line = serde_json::json!(self);
+        let profile = ["email", "username", "firstName", "lastName", "avatar", "metadata"];
+        if let Value::Object(fields) = &mut line {
+            fields.retain(|name, value| !value.is_null() && !profile.contains(&name.as_str()));
+        }
+        line
     }
 }
 

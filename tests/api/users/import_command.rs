@@ -396,3 +396,18 @@ async fn a_value_that_the_source_has_removed_ends_with_overwrite() {
     let ada = user(&node, "ada").await;
     assert!(ada["appMetadata"]["admin"].is_null() && ada["phoneNumber"].is_null(), "{ada}");
 }
+
+#[tokio::test]
+async fn a_password_that_the_source_has_removed_ends_with_overwrite() {
+    let node = Node::start().await;
+    let export = |digest: &str| {
+        let header = "id,primary_email_address,password_digest,password_hasher";
+        format!("{header}\nuser_1,ada@example.com,{digest},bcrypt\n")
+    };
+    let hash = "$2y$04$abcdefghijklmnopqrstuuIGHIID3xjCsL2tON37VNPB.blmVc1KC";
+    let log_in = || node.api.login("ada@example.com", "Seven-quiet-rivers-82!");
+    import_content(&node, "clerk", export(hash)).await;
+    log_in().await.expect_ok(200);
+    import_content(&node, "clerk", export("")).await;
+    log_in().await.expect_error(401, "invalid_credentials");
+}

@@ -237,22 +237,31 @@ async fn an_invalid_line_fails_and_still_suspends() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_failed_line_ends_a_replaced_password_and_sets_none() {
+async fn a_failed_line_suspends_an_account_that_would_keep_other_access() {
     for email in ["cy@example.com", "a%x@example.com"] {
-        let bo = Move::of(json!({})).await;
+        let bo = Move::of(json!({ "appMetadata": { "role": "admin" } })).await;
         bo.0.register("cy@example.com").await;
-        assert_eq!(bo.import(json!({ "email": email })).await["result"], "failed");
-        assert!(bo.has_session_by_password().await, "the same hash ends nothing");
-
-        let replaced = json!({ "email": email, "passwordHash": OTHER_HASH });
-        assert_eq!(bo.import_with("", &replaced).await["result"], "failed");
-        assert_eq!(bo.user().await["sessionCount"], 1, "only overwrite changes an account");
-        assert_eq!(bo.import(replaced).await["result"], "failed");
-        assert_eq!(bo.user().await["sessionCount"], 0);
-        assert!(!bo.has_session_by_password().await);
-        let other = json!({ "email": EMAIL, "password": "Caf\u{e9}-quiet-rivers-82!" });
-        assert_eq!(bo.0.post("/auth/login", other).await.status, 401);
+        assert!(!bo.suspends(json!({ "email": email, "firstName": "Boris" })).await);
+        for mut fields in [
+            json!({ "passwordHash": OTHER_HASH }),
+            json!({ "passwordHash": null, "hasPassword": false }),
+            json!({ "appMetadata": {} }),
+        ] {
+            fields["email"] = email.into();
+            assert_eq!(bo.import_with("", &fields).await["result"], "failed");
+            assert_eq!(bo.user().await["status"], "active", "only overwrite changes an account");
+            assert!(bo.suspends(fields).await);
+            assert_eq!(bo.user().await["appMetadata"]["role"], "admin");
+            bo.act("reactivate").await;
+        }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_flag_of_an_invalid_phone_number_does_not_verify_the_former_one() {
+    let bo = Move::of(json!({ "phoneNumber": "+14155550123" })).await;
+    bo.import(json!({ "phoneNumber": "12 abc", "phoneVerified": true })).await;
+    assert_eq!(bo.user().await["phoneNumber"], Value::Null);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -417,6 +417,8 @@ fn user(record: &Value, moves_passkeys: bool, passkey_ids: &mut HashSet<Vec<u8>>
         } else if user.line.password_hash.is_none() {
             user.add_problem(Code::PasswordLost, "The password is in a user federation");
         }
+    } else if record["credentials"].is_array() && user.line.password_hash.is_none() {
+        user.line.has_password = Some(false);
     }
     add_required_actions(&mut user, record);
     for account in elements(&record["federatedIdentities"]) {

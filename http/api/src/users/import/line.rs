@@ -54,14 +54,11 @@ const ESSENTIAL_FIELDS: [&str; 10] = [
 const REMOVABLE_FIELDS: [&str; 7] =
     ["avatar", "email", "firstName", "lastName", "locale", "phoneNumber", "username"];
 
-/// Fields that identify the user of an invalid line, suspend that user, or end the password.
-const RESTRICTING_FIELDS: [&str; 11] = [
+/// Fields that identify the user of an invalid line, or suspend that user.
+const SUSPENSION_FIELDS: [&str; 8] = [
     "externalId",
     "formerId",
-    "hasPassword",
     "id",
-    "passwordHash",
-    "passwordMigration",
     "requiredActions",
     "ssoOnly",
     "suspendFor",
@@ -75,7 +72,7 @@ impl LineFormat for ImportLine {
     }
 
     fn read_restrictions(fields: Fields) -> Option<ForeignLine> {
-        Some(ForeignLine::User(read_restrictions(fields).filter(restricts)?.into()))
+        restrictions(fields, read)
     }
 }
 
@@ -97,11 +94,15 @@ pub fn read(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignUser,
     fields.retain(|name, _| !removed.contains(&name.as_str()));
     let has_hash = has_value(&fields, "passwordHash");
     let has_app_metadata = has_value(&fields, "appMetadata");
+    let has_phone_number = has_value(&fields, "phoneNumber");
     let mut user = without_invalid(&mut fields, &ESSENTIAL_FIELDS, losses, parse)?;
     let account = &mut user.account;
     // An unusable value has replaced that of an earlier import at the source, so the earlier one must not stay.
     if has_hash && account.password.is_none() {
         account.has_password = Some(false);
+    }
+    if has_phone_number {
+        account.profile.phone_number.get_or_insert(None);
     }
     if has_app_metadata {
         account.app_metadata.get_or_insert_with(|| "{}".into());
@@ -141,40 +142,46 @@ fn retain_valid_entries(fields: &mut Fields, losses: &mut Vec<Detail>) {
     });
 }
 
-/// Reads the ids, the causes of a suspension and the password from the invalid line of a user.
-pub fn read_restrictions(mut fields: Fields) -> Option<ForeignUser> {
+/// Reads the invalid line of a user as one without an email address and a username, which can only take access away.
+///
+/// All its values count if only the address is invalid, because the user can choose that. Any other mistake may be in
+/// each line of a script, so only the causes of a suspension count then.
+pub fn restrictions(
+    fields: Fields,
+    read: fn(Fields, &mut Vec<Detail>) -> Result<ForeignUser, Error>,
+) -> Option<ForeignLine> {
+    let mut user = match read(with_valid_email(fields.clone()), &mut Vec::new()) {
+        Ok(user) => user,
+        Err(_) => read_suspension(fields)?,
+    };
+    let account = &mut user.account;
+    account.email = None;
+    account.username = None;
+    let is_identified = account.former_id.is_some() || account.kept_id.is_some();
+    is_identified.then(|| ForeignLine::User(user.into()))
+}
+
+/// Reads the ids and the causes of a suspension from the invalid line of a user.
+fn read_suspension(mut fields: Fields) -> Option<ForeignUser> {
     take_user_type(&mut fields).then_some(())?;
     convert_numeric_ids(&mut fields);
-    let has_hash = has_value(&fields, "passwordHash");
     let has_app =
         has_value(&fields, "totpSecret") || fields.get("hasTotp") == Some(&Value::Bool(true));
     let parse_part = |part| parse(&with_valid_email(part)).ok();
     fields.retain(|name, value| {
-        RESTRICTING_FIELDS.contains(&name.as_str())
+        SUSPENSION_FIELDS.contains(&name.as_str())
             && parse_part(Fields::from_iter([(name.clone(), value.clone())])).is_some()
     });
-    if has_hash {
-        // It counts only if the hash is unusable.
-        fields.insert("hasPassword".into(), fields.contains_key("passwordHash").into());
-    }
     let mut user = parse_part(fields)?;
-    user.account.email = None;
     user.account.required_actions = None;
     user.account.protections.has_second_factor |= has_app;
     Some(user)
 }
 
 /// Replaces the email address, so that the other fields can be checked alone.
-pub fn with_valid_email(mut fields: Fields) -> Fields {
+fn with_valid_email(mut fields: Fields) -> Fields {
     fields.insert("email".into(), "placeholder@example.com".into());
     fields
-}
-
-/// True if a user has a cause of a suspension, or states a password.
-pub fn restricts(ForeignUser { account, .. }: &ForeignUser) -> bool {
-    account.protections != Protections::default()
-        || account.has_password.is_some()
-        || account.password_migration == Some(true)
 }
 
 /// Removes the field `type`. Returns true if the line is a user.

@@ -16,7 +16,7 @@ use janua_http::request::lines::{Line, Lines};
 use janua_http::request::query::Query;
 use janua_http::response::output::Data;
 use janua_identity::users::{BATCH, ForeignLine, ImportStart, RunningImport, Users};
-use janua_state::features::accounts::import::ImportOptions;
+use janua_state::features::accounts::import::{ImportLoss, ImportOptions};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -167,7 +167,7 @@ async fn import_lines<T: LineFormat>(
             Ok(content) => (Some(content), Some(losses)),
             Err(error) => {
                 summary.add_failure(line.number(), &error);
-                (fields().ok().and_then(T::read_restrictions), None)
+                (fields().ok().filter(|_| query.overwrite).and_then(T::read_restrictions), None)
             }
         };
         if let Some(content) = content {
@@ -197,8 +197,12 @@ async fn import_batch(
     let numbers: Vec<u64> = lines.iter().map(|(number, _)| *number).collect();
     let outcomes = import.import_batch(context, lines).await?;
     for ((line, losses), outcome) in numbers.into_iter().zip(losses).zip(outcomes) {
+        let is_unapplied = outcome.losses.contains(&ImportLoss::Unapplied);
         if let Some(losses) = losses {
             summary.add_outcome(line, outcome, losses);
+        }
+        if is_unapplied {
+            summary.add_suspension(line);
         }
     }
     Ok(())

@@ -110,13 +110,8 @@ impl LineFormat for TenantImportLine {
         })
     }
 
-    /// The memberships count if only the email address is invalid, because the user can choose that.
     fn read_restrictions(fields: Fields) -> Option<ForeignLine> {
-        let mut restricted = line::read_restrictions(fields.clone())?;
-        let valid = user(line::with_valid_email(fields), &mut Vec::new()).ok();
-        restricted.account.memberships = valid.and_then(|user| user.account.memberships);
-        let has_effect = line::restricts(&restricted) || restricted.account.memberships.is_some();
-        has_effect.then(|| ForeignLine::User(restricted.into()))
+        line::restrictions(fields, user)
     }
 }
 
@@ -125,6 +120,7 @@ fn invalid(field: &'static str, message: &'static str) -> Error {
 }
 
 fn user(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignUser, Error> {
+    empty_invalid_lists(&mut fields, &[memberships::FIELD], losses);
     let list = fields.remove(memberships::FIELD);
     let mut user = line::read(fields, losses)?;
     user.account.memberships = memberships::read(list, losses)?;
@@ -180,6 +176,7 @@ fn organization(
         reject_unknown(mapping, &ROLE_MAPPING, "roleMapping.")?;
     }
     convert_numeric_ids(&mut fields, &["formerId", "externalId"]);
+    empty_invalid_lists(&mut fields, &["domains"], losses);
     let line: OrganizationLine = without_invalid(&mut fields, &ESSENTIAL, losses, decode)?;
     let changes: UpdateOrganizationRequest =
         without_invalid(&mut fields, &ESSENTIAL, losses, decode)?;

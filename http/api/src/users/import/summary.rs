@@ -10,6 +10,9 @@ use utoipa::ToSchema;
 /// Maximum number of errors in the response. Further errors are only counted.
 const MAX_ERRORS: usize = 1000;
 
+const UNAPPLIED: &str =
+    "The account is suspended, because its credentials, groups or appMetadata differ from the line";
+
 /// Result of an import. If the API key expires or is revoked during the import, the request fails
 /// with 401. Lines that were imported before remain.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -154,6 +157,19 @@ impl Imported {
         });
     }
 
+    /// Notes that a failed line has suspended its account.
+    pub fn add_suspension(&mut self, line: u64) {
+        let listed = self.errors.iter_mut().rfind(|error| error.line == line);
+        let result = self.results.iter_mut().flatten().rfind(|result| result.line == line);
+        let reported = result.and_then(|result| {
+            result.suspended = Some(true);
+            result.errors.first_mut()
+        });
+        for error in listed.into_iter().chain(reported) {
+            error.message += &format!(". {UNAPPLIED}");
+        }
+    }
+
     /// Adds a line that was not imported, without an entry in `results`.
     pub fn count_failure(&mut self, line: u64, error: &Error) -> ImportError {
         self.failed += 1;
@@ -205,6 +221,7 @@ fn describe(loss: ImportLoss) -> (&'static str, String) {
                 format!("The line differs from Janua, and only `overwrite` applies it{effect}"),
             );
         }
+        ImportLoss::Unapplied => UNAPPLIED.into(),
         ImportLoss::Release => {
             let message = "The account stays suspended, although its line has no cause; no import reactivates an account";
             return ("still_suspended", message.into());

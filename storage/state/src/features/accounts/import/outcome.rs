@@ -69,6 +69,8 @@ pub enum ImportLoss {
     MappedRoles { first: RoleKey, count: u32 },
     /// The role mapping is invalid, and is left out.
     RoleMapping(Rejection),
+    /// The line has failed, and states other access than the account has, so the account is suspended.
+    Unapplied,
 }
 
 /// Reply for one line.

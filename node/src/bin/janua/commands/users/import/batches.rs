@@ -170,7 +170,10 @@ impl<'a> Batches<'a> {
                 failed("the node returned no result for a line; it may be an older version")
             });
             match subject {
-                Some(Subject::User(user)) if user.is_rejected() => {
+                Some(Subject::User(mut user)) if user.is_rejected() => {
+                    if result?.suspended == Some(true) {
+                        user.line.suspended = true.into();
+                    }
                     self.report(*user, None, Outcome::Failed)?
                 }
                 Some(Subject::User(user)) => self.add_user(*user, result?)?,
@@ -204,7 +207,7 @@ impl<'a> Batches<'a> {
         self.report(user, result.id, outcome)
     }
 
-    /// Adds a user to the summary. A failed or skipped line can still suspend, and the node reports no status for it.
+    /// Adds a user to the summary. A failed or skipped line can still suspend.
     fn report(
         &mut self,
         mut user: ExportedUser,

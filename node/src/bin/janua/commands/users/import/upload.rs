@@ -101,11 +101,12 @@ impl Upload {
                 product.complete(&mut user);
             }
             check(&mut user, &mut claims, is_email_optional);
-            if !user.is_rejected() {
-                self.link_identities(&mut user, &mut claims);
-                let ids = group_ids(&user.groups, &groups, &mut user.problems);
-                user.line.group_ids = export.tenant.shows_groups.then_some(ids);
-            }
+            // A rejected user takes no identity away from a later one.
+            let mut own_claims = Claims::default();
+            let claims = if user.is_rejected() { &mut own_claims } else { &mut claims };
+            self.link_identities(&mut user, claims);
+            let ids = group_ids(&user.groups, &groups, &mut user.problems);
+            user.line.group_ids = export.tenant.shows_groups.then_some(ids);
             user.complete_causes(tenant.settings.require_verified_email);
             batches.push(line_of(user, needs_placeholder)?).await?;
         }
@@ -280,8 +281,7 @@ fn line_of(mut user: ExportedUser, needs_placeholder: bool) -> Result<ExportedLi
         );
     }
     if user.is_rejected() {
-        content =
-            user.line.restrictions().map(|line| line.to_string().into_bytes()).unwrap_or_default();
+        content = user.line.restrictions().to_string().into_bytes();
     }
     let organizations =
         user.line.memberships.iter().flatten().map(|it| it.organization.clone()).collect();

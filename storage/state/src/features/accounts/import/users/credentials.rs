@@ -40,31 +40,7 @@ impl ImportedUser {
         self.set_credentials(context, &user, losses)
     }
 
-    /// Ends the password of an account whose line has failed, if the line shows that the source has another or none.
-    ///
-    /// The hash of the line does not take its place, because a failed line may describe somebody else.
-    pub(super) fn end_replaced_password(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-        before: &User,
-    ) -> Result<(), ApplyError> {
-        let present = before.password.as_ref().map(|password| &password.phc);
-        let is_replaced = match &self.password {
-            Some(hash) => Some(hash) != present,
-            None => present.is_some() && self.ends_password(before),
-        };
-        if !is_replaced || before.ldap.is_some() {
-            return Ok(());
-        }
-        let mut user = before.clone();
-        end_access(context, &mut user)?;
-        if user.password.take().is_some() {
-            record_update(context, id_of(&user), &["passwordHash"]);
-        }
-        Ok(user.save(context)?)
-    }
-
-    fn set_credentials(
+    pub(super) fn set_credentials(
         &self,
         context: &mut ApplyContext<'_, '_>,
         before: &User,

@@ -16,7 +16,7 @@ pub use suspension::Protections;
 
 use super::{
     ImportLoss, ImportOptions, ImportOutcome, ImportResult, ImportedMembership, change_existing,
-    memberships,
+    memberships, rejection_of,
 };
 use crate::features::accounts::UpdateAccount;
 use crate::frame::command::{ApplyError, Command, Rejection};
@@ -144,19 +144,57 @@ impl ImportedUser {
             (None, None) => self.create(context, options),
             (None, Some(failure)) => Ok(failure.into()),
             (Some(user), None) => self.update(context, options, user),
-            // Decision: a failed line gives nothing, but it still takes away. A user could otherwise evade a ban or a
-            // removal by choosing a taken or invalid email address at the source, and a thief could keep a password.
             (Some(user), Some(failure)) => {
-                change_existing(context, options, |context, losses| {
-                    self.end_replaced_password(context, &user)?;
-                    if let Some(list) = &self.memberships {
-                        memberships::set_existing(context, list, &user.profile, losses)?;
-                    }
-                    self.protect(context, options, id_of(&user), losses).map(drop)
+                let outcome = change_existing(context, options, |context, losses| {
+                    self.restrict(context, options, &user, losses)
                 })?;
-                Ok(failure.into())
+                Ok(ImportOutcome { losses: outcome.losses, ..failure.into() })
             }
         }
+    }
+
+    /// Takes access away from an account whose line has failed.
+    ///
+    /// Decision: a failed line gives nothing, but it ends memberships, and suspends the account if that would keep any
+    /// other access. A user could otherwise evade a ban or a demotion by choosing a taken or invalid email address at
+    /// the source, and a thief could keep a replaced password.
+    fn restrict(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        options: ImportOptions,
+        user: &User,
+        losses: &mut Vec<ImportLoss>,
+    ) -> Result<(), ApplyError> {
+        if let Some(list) = &self.memberships {
+            memberships::set_existing(context, list, &user.profile, losses)?;
+        }
+        // The flag of another address says nothing about the present one, unless it shows a new proof.
+        let email_verified = self.email_verified.filter(|is_verified| *is_verified);
+        let mut line = Self { email: None, has_no_email: false, email_verified, ..self.clone() };
+        let savepoint = context.savepoint();
+        let rejection = rejection_of(line.try_access(context, user))?;
+        if rejection.is_some() || context.has_changed_since(&savepoint)? {
+            line.protections.is_blocked = true;
+            losses.push(ImportLoss::Unapplied);
+        }
+        context.roll_back(savepoint);
+        line.protect(context, options, id_of(user), losses).map(drop)
+    }
+
+    /// Applies the credentials, the groups and `appMetadata`. The caller only learns whether they differ.
+    fn try_access(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        user: &User,
+    ) -> Result<(), ApplyError> {
+        let id = id_of(user);
+        self.set_credentials(context, user, &mut Vec::new())?;
+        if let Some(list) = &self.groups {
+            memberships::set_groups(context, list, id, &mut Vec::new())?;
+        }
+        let update =
+            UpdateAccount { app_metadata: self.app_metadata.clone(), ..UpdateAccount::of(id) };
+        update.apply(context).map(drop)
     }
 
     /// Finds the account of an earlier import. `holder` is the account with the email address, else with the username.
