@@ -22,7 +22,6 @@ mod hosts;
 pub mod limits;
 pub mod openapi;
 pub mod pipeline;
-pub mod problems;
 pub mod request;
 pub mod response;
 pub mod server;

@@ -56,7 +56,7 @@ const CERTIFICATE: ClusterRow = ClusterRow(
     false,
 );
 const BACKUP: ClusterRow =
-    ClusterRow(["backup", "The backups", "os error", "", "/admin/backups"], 3, false);
+    ClusterRow(["backup", "The backups", "os error", "Healthy", "/admin/backups"], 3, false);
 const MAIL: ClusterRow =
     ClusterRow(["mail", "The mail server", "Connection refused", "", "they are kept"], 3, true);
 const PAUSED: ClusterRow =

@@ -7,10 +7,11 @@ use janua_tests::program::workspace;
 use crate::layout::sources;
 
 /// The files that may read the URLs of the cluster.
-const READERS: [&str; 10] = [
+const READERS: [&str; 11] = [
     "actors/src/settings/webauthn.rs",
     "actors/src/tenant/urls.rs",
-    "http/src/app.rs",
+    "http/src/app/mod.rs",
+    "http/src/app/public_url.rs",
     "http/src/hosts/loopback.rs",
     "http/src/hosts/mod.rs",
     "http/src/openapi/mod.rs",

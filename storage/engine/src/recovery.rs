@@ -89,7 +89,7 @@ impl RecoveryTarget {
         let timeline = self.logic.timeline(&|key| tree.get(key))?;
         let logic = self.logic.clone();
         let time = timeline.now();
-        Ok(RecoveringShard { shard, logic, tree, timeline, time, is_cut: false })
+        Ok(RecoveringShard { shard, logic, tree, timeline, time, withheld: Vec::new() })
     }
 
     /// Finishes a shard: the new node is its only member, and its log begins after the recovered
@@ -137,7 +137,8 @@ pub struct RecoveringShard {
     timeline: Box<dyn Timeline>,
     /// Shard time at the last entry before the cut.
     time: Timestamp,
-    is_cut: bool,
+    /// The entries from the first one beyond the cut. They apply after all if the time is set back before the cut.
+    withheld: Vec<Entry>,
 }
 
 impl RecoveringShard {
@@ -149,8 +150,8 @@ impl RecoveringShard {
     /// Does the same for an entry of an increment. Its first entries may be in the backup too.
     pub fn later_entry(&mut self, bytes: &[u8], until: CutOff) -> Result<(), StorageError> {
         let entry = codec::decode::<Entry>(bytes)?;
-        let is_applied = entry.log_id.index() < self.tree.next_index();
-        if is_applied || self.is_cut { Ok(()) } else { self.take(&entry, until) }
+        let next = self.tree.next_index() + self.withheld.len() as u64;
+        if entry.log_id.index() < next { Ok(()) } else { self.take(&entry, until) }
     }
 
     /// Returns the records after the entries so far.
@@ -163,12 +164,13 @@ impl RecoveringShard {
             self.timeline.advance(payload)?;
         }
         let time = self.timeline.now();
-        self.is_cut |= match until {
-            CutOff::End => false,
-            CutOff::Time(latest) => time > latest,
-        };
-        if self.is_cut {
+        if matches!(until, CutOff::Time(latest) if time > latest) {
+            self.withheld.push(entry.clone());
             return Ok(());
+        }
+        // A clock was ahead for these entries. Without them, the restore would stop before the requested time.
+        for earlier in std::mem::take(&mut self.withheld) {
+            self.apply(&earlier)?;
         }
         self.time = time;
         self.apply(entry)

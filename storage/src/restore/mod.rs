@@ -104,7 +104,8 @@ impl ArchiveSummary {
     /// Returns the earliest time to which all shards can be restored.
     pub fn earliest(&self) -> Timestamp {
         let times = self.shards.iter().filter(|range| range.first.is_some());
-        times.map(|range| range.first_time).max().unwrap_or_default()
+        // A snapshot from a clock that was ahead is still older than the end of its log.
+        times.map(|range| range.first_time.min(range.last_time)).max().unwrap_or_default()
     }
 
     /// Returns the latest time to which all shards can be restored.

@@ -75,6 +75,30 @@ async fn a_backup_from_a_clock_that_was_ahead_hides_no_later_write() {
     node.register("bob").await;
     stop(&node).await;
     wait_for_latest(&store, &["bob"]).await;
+
+    // The entries with the wrong time do not end a restore to a later moment.
+    let end = store.increments().await.pop().unwrap().until.time;
+    let restored = tempfile::tempdir().unwrap();
+    store.restore(Some(end), restored.path()).run().await.expect_success();
+    assert_eq!(Vec::from_iter(&users(restored.path()).await["default"]), ["bob@example.com"]);
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn increments_continue_after_a_clock_was_set_back_by_seconds() {
+    let store = Store::in_directory();
+    let node = store.node().with_fault_injection().start().await;
+    store.begin(&node).await;
+    stop(&node).await;
+    node.faults().set_clock_ahead(Duration::from_secs(55));
+    node.restart().await;
+    node.register("alice").await;
+    stop(&node).await;
+    node.faults().clear();
+    node.restart().await;
+    node.register("bob").await;
+    stop(&node).await;
+    wait_for_latest(&store, &["alice", "bob"]).await;
 }
 
 #[tokio::test]

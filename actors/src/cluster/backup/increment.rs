@@ -297,19 +297,22 @@ impl ClusterBackups<'_> {
         };
         for _ in 0..TRIES {
             let (before, backup) = read().await?;
-            let time = self.node.clock.now();
-            if after.time.max(backup.time).since(time) > MAX_SKEW {
+            let now = self.node.clock.now();
+            // A clock that is a little behind must not stop the increments until it has caught up.
+            let time = now.max(after.time.after_ms(1)).max(backup.time);
+            if time.since(now) > MAX_SKEW {
                 return Err(Failure::Gap("the time was set back".into()));
             }
+            if time > now {
+                // With a right clock, the previous stamp is from this millisecond.
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
             let positions = self.positions().await?;
-            let (locations, backup) = read().await?;
-            if locations == before && time > after.time && time >= backup.time {
+            if read().await? == (before, backup) {
                 return Ok(Cut { stamp: BackupStamp { number: backup.number, time }, positions });
             }
-            // Times have milliseconds, and the next attempt needs a later one.
-            tokio::time::sleep(Duration::from_millis(1)).await;
         }
-        Err(RequestError::unavailable("tenants move, or the clock of this node is behind").into())
+        Err(RequestError::unavailable("tenants move between shards").into())
     }
 
     /// Returns the content of the next increment of a chain.

@@ -56,19 +56,19 @@ impl ClusterBackups<'_> {
         self.warning() == Some(FAILING) || !self.store_warnings().is_empty()
     }
 
-    /// The reason why the last backup is missing, with its cause. Only operators may read it.
+    /// The failure of the last backup, with its cause. Only operators may read it.
     pub fn problem(self) -> Option<Problem> {
-        let warning = self.warning()?;
-        let end = self.records()?.last_ended().and_then(|last| last.end.clone());
-        Some(match end {
-            Some((at, BackupResult::Failed(cause))) => {
-                let text = format!(
-                    "the last scheduled backup has failed: {cause}; see GET /admin/backups"
-                );
-                Problem { at: Some(at), ..ProblemKind::Backup.problem(text) }
-            }
-            _ => ProblemKind::Backup.problem(warning),
-        })
+        self.schedule()?;
+        let (at, BackupResult::Failed(cause)) = self.records()?.last_ended()?.end.clone()? else {
+            return None;
+        };
+        let text = format!("the last scheduled backup has failed: {cause}; see GET /admin/backups");
+        Some(Problem { at: Some(at), ..ProblemKind::Backup.problem(text) })
+    }
+
+    /// The problem of a schedule that has no recovery key yet.
+    pub fn missing_key(self) -> Option<Problem> {
+        self.warning().filter(|it| *it == NO_KEY).map(|text| ProblemKind::Backup.problem(text))
     }
 
     /// The advice for a store on the disk of this node's data.

@@ -82,7 +82,7 @@ async fn describe(call: &Call, status: &Status) -> Result<Data<Cluster>, Error> 
 async fn advice(call: &Call, nodes: usize) -> Result<Vec<String>, Error> {
     let of_member = call.app.settings.member_advice.clone().filter(|_| nodes > 1);
     let of_store = ClusterBackups::of(call.app.runtime()?.node()).advice().await;
-    let of_url = call.app.public_url_advice().await;
+    let of_url = call.app.url_advice().await;
     let of_settings = call.app.settings.advice.iter().cloned();
     Ok(of_settings.chain(of_url).chain(of_store).chain(of_member).collect())
 }

@@ -58,7 +58,7 @@ async fn affecting_tenant(call: &Call, problems: &[Problem]) -> Result<Vec<Probl
                 at: problem.at,
                 ..notice("The mail server of the cluster accepts no emails")
             },
-            ProblemKind::PublicUrl if call.base_url() == call.app.settings.public_url => {
+            ProblemKind::PublicUrl if call.app.is_cluster_url(&call.base_url()) => {
                 notice("The address of the cluster leads to another server")
             }
             ProblemKind::Certificate

@@ -31,10 +31,8 @@ const BOOKKEEPING: &[(u16, &str)] = &[
     (219, "end of a provider"),
     (226, "spent proof of work"),
     (227, "counter of wrong codes by email"),
-    (285, "digests of an import"),
-    (286, "digests of an import"),
-    (287, "digests of an import"),
-    (288, "digests of an import"),
+    (287, "former id of an import"),
+    (288, "former id of an import"),
     (315, "failure of a dependency"),
     (504, "latest attempt of a request"),
 ];

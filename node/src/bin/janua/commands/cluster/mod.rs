@@ -380,7 +380,7 @@ mod tests {
         let line = table.lines().find(|line| line.contains(name)).expect("its line");
         assert_eq!(
             words(line),
-            ["1", name, "member", "1.2.3", "4", address, address, "0", "3"],
+            ["1", name, "member", "1.2.3", "4", address, address, "-", "0", "3"],
             "{table}"
         );
         let other = table.lines().find(|line| line.contains("draining")).expect("its line");

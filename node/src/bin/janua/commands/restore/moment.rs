@@ -130,7 +130,7 @@ impl StoreReader<'_> {
     fn uncovered(&self, moment: Timestamp, nearest: [Option<Timestamp>; 2]) -> String {
         let remedy = match nearest {
             [Some(_), None] if !self.increments.names().is_empty() => {
-                "; if the cluster runs, its next increment covers that time"
+                "; if that time has just passed and the cluster runs, its next increment covers it"
             }
             _ => "",
         };

@@ -15,6 +15,7 @@ use janua_engine::backup::stream::START_BYTES;
 use janua_services::backup_store::{BackupName, BackupStore, CoveredRange, IncrementIndex};
 use janua_storage::membership::node_identity::hex;
 use janua_storage::restore::{ArchiveSummary, RestorePoint, exact, read_head};
+use serde::{Serialize, Serializer};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -257,7 +258,9 @@ fn require_one(
     }
     let names: Vec<_> = candidates.iter().map(|(name, _)| name.as_str()).collect();
     let names = names.join(" or ");
-    Err(Failure::Usage(format!("{problem}, so choose one instead of `latest`: {names}")))
+    Err(Failure::Usage(format!(
+        "{problem}, so choose one instead of `latest`, or move the files of the others out of the store: {names}"
+    )))
 }
 
 /// Returns the present command line with the name of a backup in place of `latest`. A name reads its increments,
@@ -280,11 +283,18 @@ fn command_for(name: &str, end: Option<Timestamp>) -> String {
 }
 
 /// A backup in the list.
+#[derive(Serialize)]
 struct ListedBackup {
+    #[serde(serialize_with = "serialize_name")]
     name: BackupName,
     bytes: u64,
     /// Reason why a restore rejects it, as far as its size and its head show that.
+    #[serde(rename = "unusable", skip_serializing_if = "Option::is_none")]
     problem: Option<String>,
+}
+
+fn serialize_name<S: Serializer>(name: &BackupName, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(name.as_str())
 }
 
 async fn listed_backups(
@@ -312,19 +322,12 @@ pub fn list(config: &Config, key: Option<&RecoveryKey>, as_json: bool) -> Result
     let usable = backups.iter().filter(|backup| backup.problem.is_none());
     let ranges = increments.ranges(usable.map(|backup| &backup.name));
     let count = increments.names().len();
-    let objects = backups.iter().map(|ListedBackup { name, bytes, problem }| {
-        let mut object = json!({ "name": name.as_str(), "bytes": bytes });
-        if let Some(problem) = problem {
-            object["unusable"] = problem.as_str().into();
-        }
-        object
-    });
     let covered = ranges.iter().map(|CoveredRange { cluster, from, until }| {
         json!({ "cluster": hex(cluster), "from": exact(*from), "until": exact(*until) })
     });
     let object = json!({
         "event": "backups",
-        "backups": objects.collect::<Vec<_>>(),
+        "backups": backups,
         "increments": count,
         "ranges": covered.collect::<Vec<_>>(),
     });

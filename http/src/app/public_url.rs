@@ -11,7 +11,7 @@ use janua_storage::membership::node_identity::hex;
 use janua_storage::membership::status::{Problem, ProblemKind};
 use sha2::{Digest, Sha256};
 
-use crate::app::App;
+use super::App;
 use crate::response::response_headers::NODE;
 
 /// Header of `/health/live` that distinguishes clusters.
@@ -38,8 +38,13 @@ impl App {
         HeaderValue::try_from(hex(&digest[..16])).ok()
     }
 
+    /// True for the URL of the cluster. A tenant with a domain of its own has another one.
+    pub fn is_cluster_url(&self, url: &str) -> bool {
+        url == self.settings.public_url
+    }
+
     /// Returns the advice for a public URL that this node cannot test.
-    pub async fn public_url_advice(&self) -> Option<String> {
+    pub async fn url_advice(&self) -> Option<String> {
         let url = &self.settings.public_url;
         (self.destination().await == Destination::Unknown).then(|| {
             format!(
@@ -49,7 +54,7 @@ impl App {
         })
     }
 
-    pub(super) async fn public_url_problem(&self) -> Option<Problem> {
+    pub(super) async fn url_problem(&self) -> Option<Problem> {
         let other = match self.destination().await {
             Destination::OtherCluster => "another cluster",
             Destination::OtherServer => "a server that is not Janua",

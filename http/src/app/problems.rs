@@ -1,7 +1,5 @@
 //! The one list of the cluster's problems. The status, the console's overview and the metric `janua_problems` show it.
 
-pub mod public_url;
-
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,8 +12,8 @@ use janua_storage::membership::status::{Problem, ProblemKind, Status};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use self::public_url::Destination;
-use crate::app::App;
+use super::App;
+use super::public_url::Destination;
 use crate::error::Error;
 
 /// Time for which tenants and scrapers receive the same list.
@@ -26,13 +24,13 @@ const ONE_SECOND: Duration = Duration::from_secs(1);
 
 /// The last results of the checks that send requests.
 #[derive(Default)]
-pub(crate) struct RecentChecks {
+pub(super) struct RecentChecks {
     problems: Recent<Arc<[Problem]>>,
-    destination: Recent<Destination>,
+    pub destination: Recent<Destination>,
 }
 
 /// A value, and the time at which it was determined.
-struct Recent<T>(Mutex<Option<(Instant, T)>>);
+pub(super) struct Recent<T>(Mutex<Option<(Instant, T)>>);
 
 impl<T> Default for Recent<T> {
     fn default() -> Self {
@@ -42,7 +40,7 @@ impl<T> Default for Recent<T> {
 
 impl<T: Clone> Recent<T> {
     /// Returns the value, and renews it first if it is too old. Concurrent callers share one renewal.
-    async fn get(&self, max_age: Duration, renewal: impl Future<Output = T>) -> T {
+    pub async fn get(&self, max_age: Duration, renewal: impl Future<Output = T>) -> T {
         let mut last = self.0.lock().await;
         if let Some((_, value)) = last.as_ref().filter(|(at, _)| at.elapsed() < max_age) {
             return value.clone();
@@ -64,6 +62,8 @@ impl App {
                 Error::unavailable("The cluster has no leader now; try again shortly", ONE_SECOND)
             })?;
             status.add_problems(shared);
+            // A new cluster has no protection to lose yet, and its setup waits for `healthy` before the first backup.
+            status.problems.extend(ClusterBackups::of(self.runtime()?.node()).missing_key());
             Ok(status)
         })
     }
@@ -82,7 +82,7 @@ impl App {
     /// Returns the problems that belong to no single node.
     async fn shared_problems(&self, runtime: &Runtime) -> Vec<Problem> {
         let node = runtime.node();
-        let (mail, public_url) = join(runtime.mail_problem(), self.public_url_problem()).await;
+        let (mail, public_url) = join(runtime.mail_problem(), self.url_problem()).await;
         let mut all = ProblemKind::Paused.problems(runtime.pause_warning());
         all.extend(ClusterBackups::of(node).problem());
         all.extend(mail);

@@ -1,6 +1,9 @@
 //! State of the HTTP layer: settings, routes, rate limits and the services that the program
 //! provides.
 
+mod problems;
+pub mod public_url;
+
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -23,6 +26,7 @@ use tokio::sync::SetOnce;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
+use self::problems::RecentChecks;
 use crate::base_path::BasePath;
 use crate::capability::{AccountPage, Capability, ExportField, ExportedList, SetupLinkSource, Tag};
 use crate::checks::Checks;
@@ -33,7 +37,6 @@ use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::limits::Limits;
 use crate::limits::redirects::RecentRedirects;
-use crate::problems::RecentChecks;
 use crate::request::client_address::ProxyWarnings;
 pub use crate::request::request_head::Listener;
 use crate::request::request_id::RequestIds;
@@ -88,7 +91,7 @@ pub struct App {
     pub(crate) checks: Checks,
     pub(crate) redirects: RecentRedirects,
     pub(crate) proxy_warnings: ProxyWarnings,
-    pub(crate) recent_checks: RecentChecks,
+    recent_checks: RecentChecks,
     request_ids: RequestIds,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
