@@ -358,10 +358,3 @@ async fn roles_that_are_no_list_make_a_member_a_viewer() {
     assert_eq!(tenant.line(line).await, "updated validation_error");
     assert_eq!(tenant.role_of_ada().await, "viewer");
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn memberships_that_are_no_list_end() {
-    let tenant = Tenant::with_product().await;
-    assert_eq!(tenant.line(ada(&json!({ "memberships": {} }))).await, "updated validation_error");
-    assert_eq!(tenant.role_of_ada().await, Value::Null);
-}

@@ -44,13 +44,18 @@ pub struct MembershipLine {
     joined_at: Option<Time>,
 }
 
-/// Parses the list. Returns `None` if it is absent.
+/// Parses the list. Returns `None` if it is absent or no list.
 pub fn read(
     list: Option<Value>,
     losses: &mut Vec<Detail>,
 ) -> Result<Option<Vec<ImportedMembership>>, Error> {
     static SCHEMA: LazyLock<Object> = LazyLock::new(schema_of::<MembershipLine>);
-    let Some(Value::Array(list)) = list else { return Ok(None) };
+    let Some(Value::Array(list)) = list else {
+        losses.extend(
+            list.filter(|it| !it.is_null()).map(|_| Detail::new(FIELD, "must be an array")),
+        );
+        return Ok(None);
+    };
     for fields in list.iter().filter_map(Value::as_object) {
         reject_unknown(fields, &SCHEMA, "memberships.")?;
     }

@@ -120,7 +120,6 @@ fn invalid(field: &'static str, message: &'static str) -> Error {
 }
 
 fn user(mut fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignUser, Error> {
-    empty_invalid_lists(&mut fields, &[memberships::FIELD], losses);
     let list = fields.remove(memberships::FIELD);
     let mut user = line::read(fields, losses)?;
     user.account.memberships = memberships::read(list, losses)?;
@@ -176,7 +175,6 @@ fn organization(
         reject_unknown(mapping, &ROLE_MAPPING, "roleMapping.")?;
     }
     convert_numeric_ids(&mut fields, &["formerId", "externalId"]);
-    empty_invalid_lists(&mut fields, &["domains"], losses);
     let line: OrganizationLine = without_invalid(&mut fields, &ESSENTIAL, losses, decode)?;
     let changes: UpdateOrganizationRequest =
         without_invalid(&mut fields, &ESSENTIAL, losses, decode)?;
