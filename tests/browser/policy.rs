@@ -12,8 +12,9 @@ use reqwest::{Method, Url};
 use serde_json::json;
 
 /// Pages without a session.
-const PAGES: [&str; 13] = [
+const PAGES: [&str; 14] = [
     "/ui/sign-in",
+    "/ui/sign-in?login_hint=ada@example.com",
     "/ui/sign-up",
     "/ui/magic-link",
     "/ui/email-code",
@@ -115,10 +116,35 @@ async fn a_tenant_configures_the_look_of_its_pages() {
     assert!(policy.contains("img-src data: https://cdn.example.com;"), "{policy}");
     visitor.expect_text("/ui/assets/theme-ffcc00.css");
     let theme = node.api.get("/ui/assets/theme-ffcc00.css").await;
-    assert!(theme.text.contains("--accent:#ffcc00;--on-accent:#000000;"), "{}", theme.text);
-    assert!(!theme.text.contains("--link:light-dark(#ffcc00"), "yellow on white cannot be read");
+    let colours =
+        "--accent:var(--janua-accent,#ffcc00);--on-accent:var(--janua-on-accent,#000000);";
+    assert!(theme.text.contains(colours), "{}", theme.text);
+    assert!(!theme.text.contains("light-dark(#ffcc00"), "yellow on white cannot be read");
     let refused = node.try_configure(json!({ "branding": { "primaryColor": "red" } })).await;
     refused.expect_error(400, "validation_error");
+}
+
+#[tokio::test]
+async fn a_stylesheet_follows_the_own_styles_and_opens_the_policy_only_for_its_origin() {
+    let node = Node::start().await;
+    let url = "https://cdn.example:8443/a/look.css";
+    node.configure(json!({ "branding": { "stylesheetUrl": url, "primaryColor": "#ffcc00" } }))
+        .await;
+    let origin = "https://cdn.example:8443";
+    let policy = POLICY.replace(
+        "style-src 'self'; img-src data:;",
+        &format!("style-src 'self' {origin}; font-src {origin}; img-src data: {origin};"),
+    );
+    for path in PAGES {
+        let page = Visitor::open(&node, path).await.page;
+        assert_eq!(page.header("content-security-policy"), policy, "{path}");
+        assert_eq!(page.header("referrer-policy"), "no-referrer", "{path}");
+        let (_, last) = page.text.rsplit_once("rel=\"stylesheet\" href=\"").expect("a stylesheet");
+        assert!(last.starts_with(url), "{path}");
+    }
+    node.configure(json!({ "branding": { "stylesheetUrl": null } })).await;
+    let page = Visitor::open(&node, PAGES[0]).await.page;
+    assert_eq!(page.header("content-security-policy"), POLICY);
 }
 
 #[tokio::test]

@@ -70,9 +70,15 @@ impl Colour {
         format!("light-dark({},{})", self.readable_on(PAPER, INK), self.readable_on(NIGHT, WHITE))
     }
 
-    /// Returns the style sheet that applies the colour to the pages.
+    /// Returns the style sheet that applies the colour to the pages. The properties of the product's own stylesheet
+    /// take precedence.
     pub fn style_sheet(self) -> String {
-        format!(":root{{--accent:{self};--on-accent:{};--link:{}}}\n", self.ink(), self.link())
+        format!(
+            ":root{{--accent:var(--janua-accent,{self});--on-accent:var(--janua-on-accent,{});\
+             --link:var(--janua-link,var(--janua-accent,{}))}}\n",
+            self.ink(),
+            self.link()
+        )
     }
 }
 
@@ -106,11 +112,9 @@ mod tests {
     #[test]
     fn a_readable_colour_remains_unchanged() {
         let blue = Colour::of_digits("2f5bd8").unwrap();
-        assert!(
-            blue.style_sheet().starts_with(
-                ":root{--accent:#2f5bd8;--on-accent:#ffffff;--link:light-dark(#2f5bd8,"
-            )
-        );
+        assert_eq!(blue.ink(), WHITE);
+        assert!(blue.link().starts_with("light-dark(#2f5bd8,"));
+        assert!(blue.style_sheet().starts_with(":root{--accent:var(--janua-accent,#2f5bd8);"));
         assert_eq!(Colour::of_digits("2f5bd"), None);
         assert_eq!(Colour::of_digits("+f5bd8"), None);
     }

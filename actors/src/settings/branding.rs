@@ -22,6 +22,8 @@ pub struct Branding {
     pub favicon_url: String,
     /// Colour as `#rrggbb`. Pages adjust its brightness for legible text.
     pub primary_color: String,
+    /// An `https` URL of a stylesheet, which the hosted pages load after their own.
+    pub stylesheet_url: String,
     /// URL of the terms of service.
     pub terms_url: String,
     /// URL of the privacy policy.
@@ -51,9 +53,10 @@ impl Branding {
     }
 
     pub(super) fn check(&self) -> Result<(), RequestError> {
-        check_image("settings.branding.logoUrl", &self.logo_url)?;
-        check_image("settings.branding.darkLogoUrl", &self.dark_logo_url)?;
-        check_image("settings.branding.faviconUrl", &self.favicon_url)?;
+        check_resource("settings.branding.logoUrl", &self.logo_url)?;
+        check_resource("settings.branding.darkLogoUrl", &self.dark_logo_url)?;
+        check_resource("settings.branding.faviconUrl", &self.favicon_url)?;
+        check_stylesheet("settings.branding.stylesheetUrl", &self.stylesheet_url)?;
         check_link("settings.branding.termsUrl", &self.terms_url)?;
         check_link("settings.branding.privacyUrl", &self.privacy_url)?;
         check_link(
@@ -68,7 +71,27 @@ impl Branding {
     }
 }
 
-fn check_image(field: &str, text: &str) -> Result<(), RequestError> {
+/// Returns the origin of a URL, if it is safe in a content security policy. A host may contain `;` and `*`.
+pub fn policy_origin(url: &str) -> Option<String> {
+    let origin = Url::parse(url).ok()?.origin();
+    let text = origin.ascii_serialization();
+    let is_plain =
+        text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/.-_".contains(&byte));
+    (origin.is_tuple() && is_plain).then_some(text)
+}
+
+/// Rejects a stylesheet that no browser would load: the policy of the pages must name its origin.
+fn check_stylesheet(field: &str, text: &str) -> Result<(), RequestError> {
+    check_resource(field, text)?;
+    let Ok(url) = Url::parse(text) else { return Ok(()) };
+    if policy_origin(text).is_none() || !url.username().is_empty() || url.password().is_some() {
+        let rule = "must have a host name or an IPv4 address, and no credentials";
+        return Err(RequestError::field(field, rule));
+    }
+    Ok(())
+}
+
+fn check_resource(field: &str, text: &str) -> Result<(), RequestError> {
     // A node in development serves its uploaded logos without TLS.
     let is_local = Url::parse(text).is_ok_and(|url| is_local(&url));
     if is_local { check_link(field, text) } else { check_url(field, text, &["https"]) }

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use self::applications::Applications;
-pub use self::branding::Branding;
+pub use self::branding::{Branding, policy_origin};
 pub(crate) use self::catalogues::Catalogues;
 pub use self::catalogues::own_catalogue;
 pub use self::group_mapping::GroupMapping;

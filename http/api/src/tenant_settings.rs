@@ -140,6 +140,7 @@ fn example(at: &str) -> Option<&'static str> {
         "branding.logoUrl" => "https://example.com/logo.png",
         "branding.darkLogoUrl" => "https://example.com/logo-dark.png",
         "branding.faviconUrl" => "https://example.com/favicon.png",
+        "branding.stylesheetUrl" => "https://example.com/sign-in.css",
         "branding.termsUrl" => "https://example.com/terms",
         "branding.privacyUrl" => "https://example.com/privacy",
         "branding.upgradeUrl" => "https://app.example.com/billing",
@@ -185,6 +186,10 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
     (
         "branding.privacyUrl",
         "URL of your privacy policy, to which the hosted pages link; empty for none.",
+    ),
+    (
+        "branding.stylesheetUrl",
+        "HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.",
     ),
     (
         "branding.termsUrl",

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use janua_actors::settings::{AssignedBy, BotProtection, Settings};
+use janua_actors::settings::{AssignedBy, BotProtection, Settings, policy_origin};
 use janua_base::timestamp::Timestamp;
 use janua_state::identity::login_policy::{LoginMethod, Registration};
 use janua_state::identity::pictures::PictureId;
-use url::Url;
+use url::{Url, form_urlencoded};
 
 use super::account::navigation::Entry;
 use super::arrival::without_organization;
@@ -44,6 +44,8 @@ pub struct PageBranding {
     pub application: Option<(String, String)>,
     /// Path of the style sheet with the tenant's colour.
     pub theme: Option<String>,
+    /// URL of the product's own style sheet.
+    pub stylesheet: Option<String>,
     /// Path of the common style sheet.
     pub style: &'static str,
     /// Path of the script.
@@ -99,15 +101,6 @@ pub struct Choice<'a> {
     pub address: String,
     /// True for the language of the current page.
     pub is_chosen: bool,
-}
-
-/// Returns the origin of a URL, if it is safe in a content security policy. A host may contain `;` and `*`.
-fn origin_of(url: &str) -> Option<String> {
-    let origin = Url::parse(url).ok()?.origin();
-    let text = origin.ascii_serialization();
-    let is_plain =
-        text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/.-_".contains(&byte));
-    (origin.is_tuple() && is_plain).then_some(text)
 }
 
 /// Returns `applicationUrl` with its host, else the home page and the name of the only application with an SDK.
@@ -192,6 +185,7 @@ impl PageBranding {
             upgrade: branding.upgrade_url.as_ref().and_then(given),
             application: default_application(settings),
             theme: branding.colour().map(assets::theme),
+            stylesheet: given(&branding.stylesheet_url),
             ..Self::plain(settings.brand().into())
         }
     }
@@ -230,7 +224,7 @@ impl Frame {
 
     /// Creates the data of a tenant's page without a form.
     pub fn of(settings: &Settings, t: Arc<Texts>) -> Self {
-        let origins = settings.webauthn.origins.iter().filter_map(|origin| origin_of(origin));
+        let origins = settings.webauthn.origins.iter().filter_map(|origin| policy_origin(origin));
         Self {
             branding: PageBranding::of(settings),
             min_password_length: settings.passwords.min_length(),
@@ -276,9 +270,21 @@ impl Frame {
 
     /// Returns the origins of the page's images, without the uploaded pictures.
     pub fn image_origins(&self) -> BTreeSet<String> {
-        let PageBranding { logo, dark_logo, favicon, .. } = &self.branding;
-        let images = [logo, dark_logo, favicon].into_iter().flatten();
-        images.chain(&self.images).filter_map(|url| origin_of(url)).collect()
+        let PageBranding { logo, dark_logo, favicon, stylesheet, .. } = &self.branding;
+        let images = [logo, dark_logo, favicon, stylesheet].into_iter().flatten();
+        images.chain(&self.images).filter_map(|url| policy_origin(url)).collect()
+    }
+
+    /// Returns the origin of the product's style sheet, from which the page may load styles, fonts and images.
+    pub(crate) fn style_origin(&self) -> Option<String> {
+        policy_origin(self.branding.stylesheet.as_ref()?)
+    }
+
+    /// Returns the target of a form on the page of a mailed link. It keeps the token, so that the page with an error of
+    /// the form also opens in another browser.
+    pub fn with_token(&self, path: &str, token: &str) -> String {
+        let token: String = form_urlencoded::byte_serialize(token.as_bytes()).collect();
+        self.flow.with(path, &format!("token={token}"))
     }
 
     /// Returns the page and the name of the application from which the visitor came, else of the tenant's.

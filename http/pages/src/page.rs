@@ -334,7 +334,8 @@ pub fn see_other(address: &str) -> Result<Response, Error> {
 }
 
 /// Creates the response with a page. Its security policy allows only content from this server,
-/// except for the images of the frame. It forbids inline content, framing and forms with other targets.
+/// except for the images of the frame and the origin of the product's style sheet. It forbids inline content,
+/// framing and forms with other targets.
 pub fn html(
     status: StatusCode,
     frame: &Frame,
@@ -355,8 +356,12 @@ pub fn html(
     headers.insert(OPENER_POLICY, HeaderValue::from_static("same-origin"));
     let images: String =
         frame.image_origins().iter().flat_map(|origin| [" ", origin.as_str()]).collect();
+    let styles = frame
+        .style_origin()
+        .map(|origin| format!(" {origin}; font-src {origin}"))
+        .unwrap_or_default();
     let policy = format!(
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:{own}{images}; \
+        "default-src 'none'; script-src 'self'; style-src 'self'{styles}; img-src data:{own}{images}; \
          connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
     );
     let policy = HeaderValue::try_from(policy)

@@ -70,6 +70,7 @@ settings~:
     darkLogoUrl~: {oneOf: [*url, "data:image/webp;base64,UklGRjAwMDBXRUJQeHh%"]}
     faviconUrl~: *url
     primaryColor~: "#2F5bd%"
+    stylesheetUrl~: *url
     termsUrl: *url
     privacyUrl~: *url
     upgradeUrl~: *url

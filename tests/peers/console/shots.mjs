@@ -6,6 +6,7 @@
 
 import { readFileSync } from 'node:fs';
 
+import { LOOKS, serveStylesheet } from './looks.mjs';
 import { createBackup, picture, seed } from './seed.mjs';
 import { PASSWORD, serve, until } from './server.mjs';
 import { ROOT } from './texts.mjs';
@@ -58,6 +59,17 @@ const ofProvider = (name, clientId) =>
     await scene.click('Enable', scene.visitor.row(name));
     await scene.fill({ 'Client ID': clientId, 'Client secret': 'the-client-secret' });
     return scene.shootDialog();
+  });
+
+/** Returns a shot of the sign-in page in a look of the guide for branding. */
+const ofLook = (name) =>
+  inConsole(async (scene) => {
+    const github = { enabled: true, clientId: 'acme', clientSecret: 'the-client-secret' };
+    const branding = { stylesheetUrl: await serveStylesheet(LOOKS[name]) };
+    await scene.api('PATCH /tenant', { settings: { mail: { brand: 'Acme' }, oauth: { github }, branding } });
+    await scene.visit(`${scene.url}/ui/sign-in`, { width: 1120, height: 720 });
+    await scene.page.locator('[name=email]').blur();
+    return scene.page.screenshot();
   });
 
 /** README.md, docs/console.md, the tutorial and the development server. */
@@ -161,6 +173,9 @@ const GUIDES = {
     await scene.page.frameLocator('iframe').getByText('Acme').first().waitFor();
     return scene.shootPage(scene.visitor.card('Preview'));
   }),
+  'look-editorial': ofLook('editorial'),
+  'look-terminal': ofLook('terminal'),
+  'look-playful': ofLook('playful'),
   'custom-claims': inConsole(async (scene) => {
     await scene.api('POST /users', ADA);
     const claims = [

@@ -2088,6 +2088,8 @@ class Branding(Model):
     """Colour of buttons and links, as `#rrggbb`; empty for the default."""
     privacy_url: str = Field(..., alias="privacyUrl")
     """URL of your privacy policy, to which the hosted pages link; empty for none."""
+    stylesheet_url: str = Field(..., alias="stylesheetUrl")
+    """HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none."""
     terms_url: str = Field(..., alias="termsUrl")
     """URL of your terms of service, to which the hosted pages link; empty for none."""
     upgrade_url: str | None = Field(..., alias="upgradeUrl")

@@ -1500,6 +1500,8 @@ class Branding(TypedDict):
     """Colour of buttons and links, as `#rrggbb`; empty for the default."""
     privacy_url: NotRequired[str | None]
     """URL of your privacy policy, to which the hosted pages link; empty for none."""
+    stylesheet_url: NotRequired[str | None]
+    """HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none."""
     terms_url: NotRequired[str | None]
     """URL of your terms of service, to which the hosted pages link; empty for none."""
     upgrade_url: NotRequired[str | None]

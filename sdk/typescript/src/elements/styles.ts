@@ -7,10 +7,11 @@ export const STYLES = `
   --_text: var(--janua-text, light-dark(#16181d, #eceef2));
   --_muted: var(--janua-muted, light-dark(#5b616e, #a3a9b6));
   --_border: var(--janua-border, light-dark(#e5e7eb, #2b303a));
-  --_focus: var(--janua-accent, var(--_link, light-dark(#2f5bd8, #8fabff)));
+  --_focus: var(--janua-link, var(--janua-accent, var(--_link, light-dark(#2f5bd8, #8fabff))));
   --_radius: var(--janua-radius, .5rem);
+  --_space: var(--janua-spacing, 1rem);
   --_hover: color-mix(in srgb, currentColor 7%, transparent);
-  display: inline-flex; min-width: 0; min-height: 2rem; vertical-align: middle;
+  display: inline-flex; min-width: 0; min-height: 2rem; vertical-align: middle; font-family: var(--janua-font, inherit);
 }
 :host(janua-user-button) { flex: none; }
 :host([hidden]) { display: none; }
@@ -41,7 +42,7 @@ img { position: absolute; width: 100%; height: 100%; border-radius: inherit; obj
   flex: none; min-width: 1.25rem; padding: 0 .375rem; border-radius: 1rem; text-align: center;
   background: var(--_accent); color: var(--_on-accent); font-size: .75rem; font-weight: 600;
 }
-.sign-in { padding: 0 .875rem; background: var(--_accent); color: var(--_on-accent); white-space: nowrap; }
+.sign-in { padding: 0 calc(var(--_space) * .875); background: var(--_accent); color: var(--_on-accent); white-space: nowrap; }
 .sign-in:hover { filter: brightness(1.08); }
 .avatar { border-radius: 50%; transition: box-shadow .15s; }
 .avatar:is(:hover, [aria-expanded=true]) { box-shadow: 0 0 0 4px color-mix(in srgb, var(--_focus) 22%, transparent); }
@@ -56,20 +57,20 @@ img { position: absolute; width: 100%; height: 100%; border-radius: inherit; obj
   background: var(--_background); color: var(--_text); font-weight: 400;
   box-shadow: 0 1px 2px rgb(16 24 40 / .06), 0 12px 32px -4px rgb(16 24 40 / .16);
 }
-.person { display: flex; align-items: center; gap: .75rem; padding: .875rem; border-bottom: 1px solid var(--_border); }
+.person { display: flex; align-items: center; gap: .75rem; padding: calc(var(--_space) * .875); border-bottom: 1px solid var(--_border); }
 .person .initials { width: 2.5rem; height: 2.5rem; font-size: .875rem; }
 .person .text > * { overflow: hidden; text-overflow: ellipsis; }
 .name { font-weight: 600; }
 .detail { color: var(--_muted); font-size: .8125rem; }
-.caption { padding: .75rem .875rem 0; color: var(--_muted); font-size: .75rem; font-weight: 500; }
-[role=menu] { padding: .375rem; }
+.caption { padding: .75rem calc(var(--_space) * .875) 0; color: var(--_muted); font-size: .75rem; font-weight: 500; }
+[role=menu] { padding: calc(var(--_space) * .375); }
 [role^=menuitem] { position: relative; gap: .625rem; width: 100%; height: 2.25rem; padding: 0 .5rem; outline-offset: -2px; }
 [role^=menuitem]:is(:hover, :focus-visible) { background: var(--_hover); }
 [role=menuitem] svg { margin: 0 .25rem; color: var(--_muted); }
 [role=menuitemradio] svg { color: var(--_focus); }
 [role=menuitemradio] + a { margin-top: .8125rem; }
 [role=menuitemradio] + a::before {
-  content: ""; position: absolute; inset: -.4375rem -.375rem auto; border-top: 1px solid var(--_border);
+  content: ""; position: absolute; inset: -.4375rem calc(var(--_space) * -.375) auto; border-top: 1px solid var(--_border);
 }
 [aria-busy] [role^=menuitem] { cursor: progress; opacity: .6; }
 [role=alert] { margin: 0; color: light-dark(#b42318, #ff9d94); font-size: .8125rem; }

@@ -2248,6 +2248,10 @@ export type ConfigureRequest = {
              */
             privacyUrl?: string | null;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -3272,6 +3276,10 @@ export type CreateTenantRequest = {
              */
             privacyUrl?: string | null;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -3940,6 +3948,10 @@ export type CurrentTenant = Tenant & {
              * URL of your privacy policy, to which the hosted pages link; empty for none.
              */
             privacyUrl: string;
+            /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl: string;
             /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
@@ -10249,6 +10261,10 @@ export type Tenant = {
              */
             privacyUrl: string;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl: string;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
@@ -10892,6 +10908,10 @@ export type TenantWithKeys = {
              * URL of your privacy policy, to which the hosted pages link; empty for none.
              */
             privacyUrl: string;
+            /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl: string;
             /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
@@ -12523,6 +12543,10 @@ export type ConfigureRequestWritable = {
              */
             privacyUrl?: string | null;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -12962,6 +12986,10 @@ export type CreateTenantRequestWritable = {
              * URL of your privacy policy, to which the hosted pages link; empty for none.
              */
             privacyUrl?: string | null;
+            /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
             /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */

@@ -2,8 +2,9 @@
 
 import { useState } from 'preact/hooks';
 
-import { actionButton, actionCard, Card, FormCard, Page } from '../../components/index.js';
+import { actionButton, actionCard, Card, ExternalLink, FormCard, Page } from '../../components/index.js';
 import { action, html, language, linkWith, request, send, t, useDebounced } from '../../lib/index.js';
+import { signInUrl } from '../overview/overview.js';
 import { placesOf, saveSection } from './section.js';
 
 /** @type {FieldOf<'PATCH /tenant'>[]} */
@@ -16,6 +17,13 @@ const FIELDS = [
   { name: 'settings.branding.termsUrl', label: t('Terms URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.privacyUrl', label: t('Privacy policy URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.upgradeUrl', label: t('URL for plan upgrades'), type: 'url', placeholder: 'https://' },
+  {
+    name: 'settings.branding.stylesheetUrl',
+    label: t('Stylesheet URL'),
+    type: 'url',
+    placeholder: 'https://',
+    hint: t('The preview here omits it. Save, and open the sign-in page to see it.'),
+  },
 ];
 
 export const brandingPlaces = () => placesOf({ title: t('Brand'), fields: FIELDS });
@@ -27,7 +35,7 @@ const restoreDefaults = action({
   role: 'admin',
   label: t('Restore defaults'),
   isDestructive: true,
-  description: t('Removes name, logos, colour and links.'),
+  description: t('Removes name, logos, colour, stylesheet and links.'),
   body: () => DEFAULTS,
   async run(_, idempotencyKey) {
     await send(request('PATCH /tenant', { body: DEFAULTS }), { idempotencyKey });
@@ -77,9 +85,12 @@ export function Branding({ tenant, params }) {
   const switches = html`
     ${segments('preview', page, { 'sign-in': t('Page'), mail: t('Email') })}
     ${segments('scheme', scheme, { light: t('Light'), dark: t('Dark') })}`;
+  const actions = html`
+    <${ExternalLink} href=${signInUrl(tenant)}>${t('Open sign-in page')}<//>
+    ${actionButton(uploadLogo)}`;
   // A new frame for each address keeps the previews out of the browser's history.
   return html`
-    <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of emails.')} actions=${actionButton(uploadLogo)}>
+    <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of emails.')} actions=${actions}>
       <div class="columns">
         <div class="stack">
           <${FormCard} action=${save} onChange=${setValues} />
