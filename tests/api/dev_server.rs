@@ -47,10 +47,11 @@ impl DevServer {
         let email = self.printed("ssoEmail");
         let base = self.api.base();
         let mut visitor = Visitor::of(&self.api, "/ui/sign-in").await;
-        for (password, next_page) in
-            [("", "Globex identity provider"), (self.printed("ssoPassword"), "Your account")]
-        {
-            visitor.post_form("/ui/sign-in", &[("email", email), ("password", password)]).await;
+        for (field, next_page) in [
+            (("action", "sso"), "Globex identity provider"),
+            (("password", self.printed("ssoPassword")), "Your account"),
+        ] {
+            visitor.post_form("/ui/sign-in", &[("email", email), field]).await;
             loop {
                 let page = &visitor.page;
                 let url = page

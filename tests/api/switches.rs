@@ -30,7 +30,8 @@ async fn without_resets_only_a_link_of_the_backend_sets_a_password() {
     ] {
         refused.expect_error(403, "login_method_disabled");
     }
-    assert!(!Visitor::open(&node, "/ui/sign-in").await.page.text.contains("/ui/forgot"));
+    let second_step = Visitor::open(&node, "/ui/sign-in?login_hint=ada@example.com").await;
+    assert!(!second_step.page.text.contains("/ui/forgot"));
     alice.log_in().await;
     let link = node.manage(Method::POST, &link, json!({})).await.text_of("url");
     reset(token_in(&link)).await.expect_ok(200);

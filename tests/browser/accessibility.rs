@@ -27,6 +27,7 @@ async fn the_pages_have_no_accessibility_violations() {
     for page in [
         "/ui/sign-in",
         "/ui/sign-in?lang=es",
+        "/ui/sign-in?login_hint=ada@example.com",
         "/ui/sign-up",
         "/ui/magic-link",
         "/ui/email-code",
@@ -58,9 +59,7 @@ async fn the_pages_have_no_accessibility_violations() {
     browser.open("/ui/passkeys").await;
     has_no_barriers(&browser, "/ui/passkeys").await;
     browser.open("/ui/sign-in").await;
-    browser.fill("email", &alice.email).await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in(&alice.email, PASSWORD).await;
     browser.expect_heading("Two-step verification").await;
     has_no_barriers(&browser, "/ui/mfa").await;
     node.api.post("/auth/magic-link/send", json!({ "email": alice.email })).await.expect_ok(200);
@@ -74,17 +73,13 @@ async fn the_pages_have_no_accessibility_violations() {
     let new = json!({ "email": "new@example.com", "password": PASSWORD, "requiredActions": ["set_password"] });
     node.manage(Method::POST, "/users", new).await.expect_ok(201);
     browser.open("/ui/sign-in").await;
-    browser.fill("email", "new@example.com").await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in("new@example.com", PASSWORD).await;
     browser.expect_text("Your password is temporary").await;
     has_no_barriers(&browser, "/ui/new-password").await;
     node.configure(json!({ "terms": { "version": "1" } })).await;
     for button in ["Accept and continue", "Set up an authenticator app"] {
         browser.open("/ui/sign-in").await;
-        browser.fill("email", "bob@example.com").await;
-        browser.fill("password", PASSWORD).await;
-        browser.press("Sign in").await;
+        browser.sign_in("bob@example.com", PASSWORD).await;
         browser.expect_text(button).await;
         has_no_barriers(&browser, button).await;
         node.configure(json!({ "login": { "mfa": "required", "rememberMfaDays": 30 } })).await;

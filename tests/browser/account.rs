@@ -256,9 +256,7 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     let alice = node.register("alice").await;
     browser.open("/").await;
     browser.expect_heading("Sign in").await;
-    browser.fill("email", &alice.email).await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in(&alice.email, PASSWORD).await;
     browser.expect_heading("Your account").await;
     browser.open("/ui").await;
     browser.expect_heading("Your account").await;

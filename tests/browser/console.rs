@@ -121,6 +121,18 @@ fn the_console_reports_lost_nodes_and_recovers() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn each_hosted_flow_survives_a_reload_and_the_back_button() {
+    pass("hosted-flows.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
+fn a_stylesheet_restyles_the_hosted_pages_by_their_documented_names() {
+    pass("looks.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn a_photo_becomes_the_avatar_in_an_application() {
     pass("pictures.test.mjs");
 }

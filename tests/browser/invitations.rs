@@ -31,9 +31,7 @@ async fn a_user_accepts_invitations_on_the_account_page() {
 
     let browser = Browser::visiting(&node).await;
     browser.open("/ui/sign-in").await;
-    browser.fill("email", &bob.email).await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in(&bob.email, PASSWORD).await;
     browser.expect_text("Acme <Corp>").await;
     has_no_barriers(&browser, "the account with an invitation").await;
     browser.press("Accept the invitation").await;

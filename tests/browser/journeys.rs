@@ -37,6 +37,7 @@ async fn a_user_signs_up_signs_out_and_signs_in() {
     browser.press("Sign in").await;
     browser.expect_heading("Sign in").await;
     browser.fill("email", "alice@example.com").await;
+    browser.press("Continue").await;
     browser.fill("password", "Wrong-river-11!").await;
     browser.press("Show password").await;
     let kind = "return document.getElementById('password').type";
@@ -59,12 +60,11 @@ async fn all_pages_work_with_a_keyboard() {
     browser.expect_heading("Sign in").await;
     assert_eq!(browser.focus().await, "Email address");
     browser.type_text("alice@example.com").await;
-    let mut passed = Vec::new();
-    while browser.focus().await != "Password" {
-        browser.key(Key::Tab).await;
-        passed.push(browser.focus().await);
-        assert!(passed.len() < 6, "{passed:?}");
-    }
+    browser.key(Key::Tab).await;
+    assert_eq!(browser.focus().await, "Continue");
+    browser.key(Key::Enter).await;
+    browser.expect_text("Forgot").await;
+    assert_eq!(browser.focus().await, "Password");
     browser.type_text(PASSWORD).await;
     browser.key(Key::Enter).await;
     browser.expect_heading("Your account").await;
@@ -80,19 +80,18 @@ async fn all_pages_work_with_a_keyboard() {
 
 #[tokio::test]
 #[ignore = "needs Chromium"]
-async fn mailed_links_work_and_leave_no_token_in_the_url() {
+async fn mailed_links_keep_their_token_in_the_url_until_its_use() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let browser = Browser::visiting(&node).await;
     browser.open("/ui/sign-in").await;
-    browser.press("Email me a sign-in link").await;
-    browser.expect_heading("Sign in by email").await;
     browser.fill("email", &alice.email).await;
-    browser.press("Send the link").await;
+    browser.press("Continue").await;
+    browser.press("Email me a sign-in link").await;
     browser.expect_heading("Check your email").await;
     browser.open(&link_to(&node, "/ui/magic-link", &alice.email).await).await;
     browser.expect_heading("Sign in to Janua").await;
-    assert_eq!(browser.address().await, "/ui/magic-link", "the token has left the address");
+    assert!(browser.address().await.contains("token="));
     browser.press("Sign in now").await;
     browser.expect_heading("Choose a new password").await;
     browser.press("Not now").await;
@@ -104,10 +103,11 @@ async fn mailed_links_work_and_leave_no_token_in_the_url() {
     browser.expect_heading("Check your email").await;
     browser.open(&link_to(&node, "/ui/reset", &alice.email).await).await;
     browser.expect_heading("Choose a new password").await;
-    assert_eq!(browser.address().await, "/ui/reset");
+    assert!(browser.address().await.contains("token="));
     browser.fill("password", "Eight-loud-rivers-93!").await;
     browser.press("Save the new password").await;
     browser.expect_heading("Your password is changed").await;
+    assert_eq!(browser.address().await, "/ui/done/reset");
     node.api.login(&alice.email, "Eight-loud-rivers-93!").await.expect_ok(200);
 
     browser.open(&link_to(&node, "/ui/verify", &alice.email).await).await;

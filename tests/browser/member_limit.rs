@@ -63,7 +63,7 @@ async fn nobody_joins_a_full_organization() {
     let back = issuer.approve(&location(&start), &acme.employee("erin"));
     assert_eq!(parameter(&location(&browser.asks(back.as_str()).await), "error"), CODE);
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
-    visitor.submit("/ui/sign-in", &[("email", "erin@acme.example"), ("password", "")]).await;
+    visitor.submit("/ui/sign-in", &[("email", "erin@acme.example"), ("action", "sso")]).await;
     let page = wait_until_accepted(&mut visitor, &issuer, &acme.employee("erin")).await;
     visitor.go_to(&page).await;
     expect_full(&visitor);

@@ -27,9 +27,7 @@ async fn ask_for_login(browser: &Browser, application: &Server) {
 }
 
 async fn sign_in(browser: &Browser, user: &User) {
-    browser.fill("email", &user.email).await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in(&user.email, PASSWORD).await;
 }
 
 /// Waits until the browser is at the application, which then exchanges its code.

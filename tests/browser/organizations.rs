@@ -47,7 +47,7 @@ async fn a_new_person_registers_on_the_page_of_an_invitation() {
     browser.expect_text("The invitation is for bob@example.com. Role: Administrator.").await;
     browser.expect_text("Welcome <b>Bob</b>!").await;
     has_no_barriers(&browser, "an invitation of a new person").await;
-    assert!(!browser.address().await.contains("token="), "the address keeps the token");
+    assert_eq!(browser.address().await, link, "a reload needs the token");
     browser.fill("firstName", "Bob").await;
     browser.press("Create account and join").await;
     browser.expect_text("Enter a password.").await;
@@ -80,7 +80,7 @@ async fn a_user_signs_in_and_returns_to_the_invitation() {
     assert!(!browser.has_control("Create account and join").await);
     browser.press("Sign in").await;
     browser.expect_heading("Sign in").await;
-    browser.fill("email", &bob.email).await;
+    assert_eq!(browser.value_of("email").await, bob.email);
     browser.fill("password", PASSWORD).await;
     browser.press("Sign in").await;
     browser.expect_heading("Join Acme").await;
@@ -336,9 +336,7 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
 
     let browser = Browser::visiting(&node).await;
     browser.open("/ui/sign-in").await;
-    browser.fill("email", &alice.email).await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in(&alice.email, PASSWORD).await;
     browser.expect_heading("Your account").await;
     let role = json!({ "name": "Auditor", "permissions": ["audit:read"] });
     let created = alice.session.within(&acme, Method::POST, "/roles", Some(role)).await;

@@ -50,9 +50,7 @@ async fn an_unverified_user_signs_in_by_link_in_another_browser_and_sets_a_new_p
     browser.expect_heading("You are signed out").await;
 
     browser.open("/ui/sign-in").await;
-    browser.fill("email", "alice@example.com").await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in("alice@example.com", PASSWORD).await;
     browser.expect_text("Invalid email address or password.").await;
     browser.fill("password", NEW).await;
     browser.press("Sign in").await;

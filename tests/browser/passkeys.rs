@@ -15,9 +15,7 @@ async fn browser_for(node: &Node) -> Browser {
 
 async fn sign_in(browser: &Browser, user: &User) {
     browser.open("/ui/sign-in").await;
-    browser.fill("email", &user.email).await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in(&user.email, PASSWORD).await;
 }
 
 #[tokio::test]

@@ -66,7 +66,8 @@ async fn a_real_provider_is_connected_by_a_link_and_signs_an_employee_in() {
     ] {
         browser.open("/ui/sign-in").await;
         browser.fill("email", ALICE).await;
-        browser.press("Sign in").await;
+        browser.press("Continue").await;
+        browser.press("Continue with single sign-on").await;
         sign_in_at_provider(&browser, choice).await;
         browser.expect_text("You are signed in as alice@acme.example.").await;
         browser.press("Sign out").await;

@@ -113,7 +113,7 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
 
     // The address alone leads to the provider now.
     let mut employee = Visitor::open(&node, "/ui/sign-in").await;
-    employee.submit("/ui/sign-in", &[("email", "alice@acme.example"), ("password", "")]).await;
+    employee.submit("/ui/sign-in", &[("email", "alice@acme.example"), ("action", "sso")]).await;
     return_from_provider(&mut employee, &issuer, &acme.employee("alice")).await;
     employee.expect_text("You are signed in as alice@acme.example.");
 }
@@ -203,9 +203,7 @@ async fn it_staff_map_a_group_and_its_member_receives_the_role() {
     has_no_barriers(&browser, "the groups of the directory").await;
 
     browser.open("/ui/sign-in").await;
-    browser.fill("email", &acme.owner.email).await;
-    browser.fill("password", &acme.owner.password).await;
-    browser.press("Sign in").await;
+    browser.sign_in(&acme.owner.email, &acme.owner.password).await;
     browser.expect_heading("Your account").await;
     browser.open("/ui/organization/settings").await;
     browser.press("Groups and directory sync").await;
@@ -257,7 +255,7 @@ async fn an_invited_person_joins_by_single_sign_on_with_the_role_that_the_page_s
     let mut visitor = Visitor::open(&node, &link).await;
     visitor.expect_text("Role: Administrator.");
     visitor.submit("/ui/invitation", &[("action", "sign-in")]).await;
-    visitor.submit("/ui/sign-in", &[("email", "alice@acme.example"), ("password", "")]).await;
+    visitor.submit("/ui/sign-in", &[("email", "alice@acme.example"), ("action", "sso")]).await;
     return_from_provider(&mut visitor, &issuer, &acme.employee("alice")).await;
     let target = format!("https://app.example/?janua_organization={}", acme.id);
     assert_eq!(visitor.redirect_target(), target);

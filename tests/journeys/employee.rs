@@ -155,9 +155,7 @@ async fn open_expenses(node: &Node, expenses: &NodeSaml, phone: &mut App) -> Bro
     let public_url = format!("--host-resolver-rules=MAP localhost {}", node.api.address());
     let browser = Browser::start(expenses.site.base(), "en", vec![public_url]).await;
     browser.open("/login").await;
-    browser.fill("email", EMAIL).await;
-    browser.fill("password", PASSWORD).await;
-    browser.press("Sign in").await;
+    browser.sign_in(EMAIL, PASSWORD).await;
     browser.fill("code", &phone.code().await).await;
     browser.press("Confirm").await;
     browser.expect_text(SELLER_GROUPS).await;

@@ -148,7 +148,7 @@ impl Browser {
     /// Replaces the content of the field with this name.
     pub async fn fill(&self, name: &str, text: &str) {
         let what = format!("there is a field {name}");
-        let css = format!(":is(input, textarea)[name='{name}']:not([type=hidden])");
+        let css = format!(":is(input, textarea)[name='{name}']:not([type=hidden], [aria-hidden])");
         // During navigation, the field may belong to the previous page.
         wait::until(&what, async || {
             let field = self.client.find(Locator::Css(&css)).await.ok()?;
@@ -156,6 +156,14 @@ impl Browser {
             field.send_keys(text).await.ok()
         })
         .await;
+    }
+
+    /// Passes both steps of the sign-in page.
+    pub async fn sign_in(&self, email: &str, password: &str) {
+        self.fill("email", email).await;
+        self.press("Continue").await;
+        self.fill("password", password).await;
+        self.press("Sign in").await;
     }
 
     /// Returns the content of the field with this name.

@@ -147,10 +147,16 @@ impl<'a> PasswordReset<'a> {
         Ok(ended.await?.reply)
     }
 
-    /// Rejects a token that cannot reset a password. The token remains unused.
-    pub async fn check(self, token: &Secret) -> Result<(), RequestError> {
-        let is_suspended = self.owner_of(token).await?.status == Status::Suspended;
-        if is_suspended { Err(Rejection::AccountSuspended.into()) } else { Ok(()) }
+    /// Returns the email address or username of the account whose password a token resets. The token remains unused.
+    ///
+    /// # Errors
+    /// Rejects a token that is invalid or used, or whose account is suspended.
+    pub async fn login_name(self, token: &Secret) -> Result<String, RequestError> {
+        let user = self.owner_of(token).await?;
+        if user.status == Status::Suspended {
+            return Err(Rejection::AccountSuspended.into());
+        }
+        Ok(user.profile.login_name().to_owned())
     }
 
     /// Finds the user whose password a token resets. This serves only to check and hash the new

@@ -1,14 +1,12 @@
 // What a page needs a script for: passkeys, proof of work, showing a password, copy buttons, updating lists, local times,
-// the description of a role, uploading pictures, and keeping mailed tokens out of the browser's history. Everything else works without.
+// the description of a role, and uploading pictures. Everything else works without.
 
-const address = new URL(location.href);
-if (address.searchParams.has("token") || address.searchParams.has("code")) {
-  address.searchParams.delete("token");
-  address.searchParams.delete("browser");
-  address.searchParams.delete("registered");
-  address.searchParams.delete("code");
-  history.replaceState(history.state, "", address);
-}
+// A password manager may have filled the unseen password of the first step. If the visitor then types another address,
+// that password would count as a wrong one.
+const unseen = document.querySelector(".unseen[type=password]");
+unseen?.form.elements.email.addEventListener("input", ({ inputType }) => {
+  if (inputType && inputType !== "insertReplacementText") unseen.value = "";
+});
 
 for (const button of document.querySelectorAll("[data-reveal]")) {
   const input = document.getElementById(button.dataset.reveal);

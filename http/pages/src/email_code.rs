@@ -19,7 +19,6 @@ use utoipa::ToSchema;
 use super::cookies::Cookie;
 use super::frame::Frame;
 use super::page::Page;
-use super::single_sign_on::connected;
 
 const PATH: &str = "/ui/email-code";
 
@@ -35,8 +34,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "email_code.html")]
 struct EmailCodePage<'a> {
     page: &'a Frame,
-    /// The visitor's email address, if it has a connection.
-    sso_email: Option<&'a str>,
 }
 
 /// Fields of the form.
@@ -63,12 +60,11 @@ pub async fn send(
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    render(&page, StatusCode::OK).await
+    render(&page, StatusCode::OK)
 }
 
-async fn render(page: &Page, status: StatusCode) -> Result<Raw, Error> {
-    let sso_email = connected(page, page.frame.flow.hinted_email()).await?;
-    page.show(status, &EmailCodePage { page: &page.frame, sso_email })
+fn render(page: &Page, status: StatusCode) -> Result<Raw, Error> {
+    page.show(status, &EmailCodePage { page: &page.frame })
 }
 
 async fn verify(call: Call, Form(form): Form<EmailCodeForm>) -> Result<Raw, Error> {
@@ -77,7 +73,7 @@ async fn verify(call: Call, Form(form): Form<EmailCodeForm>) -> Result<Raw, Erro
         Ok(login_result) => page.continue_login(&call, login_result).await,
         Err(error) => {
             let status = page.add_error(error)?;
-            render(&page, status).await
+            render(&page, status)
         }
     }
 }

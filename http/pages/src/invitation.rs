@@ -175,10 +175,10 @@ async fn act(call: Call, Form(form): Form<InvitationForm>) -> Result<Raw, Error>
     let joined = match form.action.as_str() {
         "accept" => match invited_session(&page, &call, &received).await? {
             Some(caller) => accept(&page, &call, &caller, &token, &received.invitation).await,
-            None => return sign_in(page, &call, &token, &received.invitation.email).await,
+            None => return sign_in(page, &call, &token, &received.invitation.email),
         },
         "register" => register(&mut page, &call, &token, &form).await,
-        _ => return sign_in(page, &call, &token, &received.invitation.email).await,
+        _ => return sign_in(page, &call, &token, &received.invitation.email),
     };
     match joined {
         Ok(response) => Ok(response),
@@ -261,10 +261,8 @@ async fn register(
 }
 
 /// Redirects to the login page, which returns to the invitation.
-async fn sign_in(mut page: Page, call: &Call, token: &Secret, email: &str) -> Result<Raw, Error> {
-    if discover(&page, email).await?.is_some() {
-        page.frame.flow.login_hint = Some(email.into());
-    }
+fn sign_in(mut page: Page, call: &Call, token: &Secret, email: &str) -> Result<Raw, Error> {
+    page.frame.flow.login_hint = Some(email.into());
     let mut response = page.go_to("/ui/sign-in")?;
     keep_token(call, &mut response, token.expose());
     Ok(Raw(response))

@@ -11,8 +11,8 @@
 //!   cannot read the cookie, and no endpoint of the API accepts it.
 //!
 //! Invariant: a `GET` of a page changes nothing and consumes no token. Tokens of mailed links are
-//! in hidden fields of forms, and a `POST` consumes them. The page removes them from the address
-//! bar when it has loaded. The exception is the ticket of an `arrival`, which no link contains.
+//! in hidden fields of forms, and a `POST` consumes them. They stay in the URL until then, so that a
+//! reload works. The exception is the ticket of an `arrival`, which no link contains.
 
 pub mod account;
 mod application;

@@ -15,7 +15,6 @@ use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};
 use super::page::Page;
 use super::proof_of_work::with_proof;
-use super::single_sign_on::keep_address;
 use super::texts::fill;
 
 const PATH: &str = "/ui/magic-link";
@@ -48,7 +47,6 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn send(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    keep_address(&mut page, &form.email).await?;
     match send_mail(&page, &call, &form.email, &form.proof).await {
         Ok(response) => Ok(response),
         Err(error) => {

@@ -11,7 +11,6 @@ use janua_identity::sessions::Sessions;
 
 use super::frame::Frame;
 use super::page::Page;
-use super::single_sign_on::connected;
 use super::texts::fill;
 
 /// Link to the next step.
@@ -39,8 +38,6 @@ pub struct Notice<'a> {
     other_link: Option<Anchor>,
     /// Address of the login page, for visitors who want to correct their input.
     back: Option<String>,
-    /// The visitor's email address, if it has a connection.
-    sso_email: Option<&'a str>,
 }
 
 impl<'a> Notice<'a> {
@@ -60,7 +57,6 @@ impl<'a> Notice<'a> {
             link: None,
             other_link: None,
             back: None,
-            sso_email: None,
         }
     }
 
@@ -123,7 +119,6 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     };
     let frame = &page.frame;
     let t = &page.frame.t;
-    let sso_email = connected(&page, frame.flow.hinted_email()).await?;
     let sign_in = || Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     // Without a session, the account page redirects to the login page.
     let next = || match application {
@@ -134,7 +129,7 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     let notice = match call.parameters.get("what") {
         Some("mail-sent") => {
             let lines = [&t.mail_sent_lead, &t.mail_sent_hint];
-            Notice { sso_email, ..Notice::new(frame, &t.mail_sent_title, lines) }.with_back_link()
+            Notice::new(frame, &t.mail_sent_title, lines).with_back_link()
         }
         Some("check-mail") => {
             Notice::new(frame, &t.check_mail_title, [&t.check_mail_lead]).with_back_link()

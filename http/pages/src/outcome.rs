@@ -133,6 +133,8 @@ impl Page {
     async fn go_to_next_page(&self, call: &Call, session: BrowserSession) -> Result<Raw, Error> {
         let mut flow = self.frame.flow.clone();
         let return_page = flow.return_page.take();
+        // Otherwise the next login in this tab would begin with the same address.
+        flow.login_hint = None;
         let path = match return_page.as_deref() {
             _ if flow.provider.is_some() => "/ui/link",
             Some(super::arrival::PATH) => {

@@ -16,7 +16,6 @@ use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, TokenForm, incomplete};
 use super::page::Page;
 use super::proof_of_work::with_proof;
-use super::single_sign_on::keep_address;
 
 pub(crate) const FORGOT: &str = "/ui/forgot";
 const RESET: &str = "/ui/reset";
@@ -35,8 +34,9 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "reset.html")]
 struct Reset<'a> {
     page: &'a Frame,
-    /// `None` if the link was used or has expired.
-    token: Option<&'a str>,
+    token: &'a str,
+    /// The name under which a password manager stores the password; `None` if the link was used or has expired.
+    login_name: Option<String>,
 }
 
 async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -49,7 +49,6 @@ async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, FORGOT, &form.form_token).await?;
-    keep_address(&mut page, &form.email).await?;
     match send(&page, &call, &form).await {
         Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
         Err(error) => {
@@ -75,13 +74,7 @@ async fn show_reset(call: Call, _: Empty) -> Result<Raw, Error> {
     let token = parameter(&call.query, "token").unwrap_or_default();
     let secret = Secret::given(&token);
     let mut page = Page::of_token(&call, &secret, Purpose::ResetToken).await?;
-    if !token.is_empty()
-        && let Err(error) = PasswordReset::of(&page.owner).check(&secret).await
-    {
-        page.add_error(error.into())?;
-        return page.show(StatusCode::OK, &Reset { page: &page.frame, token: None });
-    }
-    render(&page, StatusCode::OK, &token)
+    render(&mut page, StatusCode::OK, &token).await
 }
 
 async fn reset(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
@@ -91,7 +84,7 @@ async fn reset(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
         Ok(()) => page.go_to("/ui/done/reset").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
-            render(&page, status, &form.token)
+            render(&mut page, status, &form.token).await
         }
     }
 }
@@ -116,9 +109,17 @@ fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw
     page.show(status, &template)
 }
 
-fn render(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
+async fn render(page: &mut Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
     if token.is_empty() {
         return incomplete(page, FORGOT);
     }
-    page.show(status, &Reset { page: &page.frame, token: Some(token) })
+    let found = PasswordReset::of(&page.owner).login_name(&Secret::given(token)).await;
+    let login_name = match found {
+        Ok(name) => Some(name),
+        Err(error) => {
+            page.add_error(error.into())?;
+            None
+        }
+    };
+    page.show(status, &Reset { page: &page.frame, token, login_name })
 }

@@ -1,4 +1,6 @@
-//! Hosted login page.
+//! Hosted login page. Its first step asks for the email address or username, and its second one offers the methods.
+//!
+//! Invariant: the second step depends only on the tenant and on the domain of the address, so it reveals no account.
 
 use askama::Template;
 use garde::Validate;
@@ -7,8 +9,9 @@ use janua_actors::extension::WaitingClient;
 use janua_actors::request::context::DeviceInfo;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
-use janua_base::username::LoginName;
+use janua_base::username::{LoginName, Username};
 use janua_http::call::Call;
+use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{self, Empty, Form};
@@ -20,34 +23,50 @@ use janua_identity::single_sign_on::Connections;
 use janua_identity::upstream::UpstreamLogins;
 use janua_identity::users::Users;
 use janua_services::theme::Colour;
+use janua_state::identity::single_sign_on::Discovery;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::assets::STYLE_SHEET;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
-use super::hosted_flow::parameter;
+use super::hosted_flow::{HostedFlow, parameter};
 use super::magic_link::send_mail;
 use super::page::Page;
-use super::single_sign_on::{self, Offer};
+use super::single_sign_on::{self, discover};
 use super::texts::fill;
 use super::upstream::{PROVIDER, ProviderButton, provider_buttons};
 
 /// Path of the page.
 pub const PATH: &str = "/ui/sign-in";
 
+/// The field `action` of the first step, if the tenant has passwords. Without a password, it only opens the second step.
+const CONTINUE: &str = "continue";
+
+/// The field `action` of the second step's form for the password.
+const PASSWORD: &str = "password";
+
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Public, Limit::Free, show),
-        post(PATH, Access::Public, Limit::Authentication, sign_in)
-            .serves_single_sign_on(single_sign_on::by_form),
+        post(PATH, Access::Public, Limit::Authentication, sign_in).serves_single_sign_on(by_form),
     ]
+}
+
+/// Selects the login of a form for the rate limit.
+fn by_form(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
+    let form = std::str::from_utf8(request.body).ok()?;
+    let has_password = parameter(form, "password").is_some();
+    if !has_password && parameter(form, "action").as_deref() == Some(CONTINUE) {
+        return Some(LoginSelector::Discovery);
+    }
+    single_sign_on::by_form(request)
 }
 
 #[derive(Template)]
 #[template(path = "sign_in.html")]
-struct SignIn<'a> {
+struct FirstStep<'a> {
     page: &'a Frame,
     lead: String,
     email: &'a str,
@@ -55,7 +74,22 @@ struct SignIn<'a> {
     providers: Vec<ProviderButton>,
     has_form: bool,
     has_usernames: bool,
-    sso: Offer,
+}
+
+#[derive(Template)]
+#[template(path = "sign_in_methods.html")]
+struct SecondStep<'a> {
+    page: &'a Frame,
+    lead: String,
+    /// Email address or username.
+    email: &'a str,
+    /// Address of the first step, with `email` in its field.
+    edit: String,
+    signed_in: Option<String>,
+    providers: Vec<ProviderButton>,
+    has_connection: bool,
+    has_password: bool,
+    has_mail: bool,
 }
 
 /// Fields of the login form.
@@ -65,7 +99,7 @@ struct SignIn<'a> {
 pub struct SignInForm {
     form_token: String,
     proof: String,
-    /// `sso` for single sign-on; otherwise empty.
+    /// `continue` at the first step, `password` or `sso` at the second one; otherwise empty.
     action: String,
     /// Email address or username.
     #[schema(value_type = String, example = "alice@example.com")]
@@ -89,35 +123,58 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    let redirect =
-        single_sign_on::redirect(&mut page, &call, &form.action, &form.email, &form.password);
+    let is_chosen = form.action == single_sign_on::ACTION;
+    let redirect = single_sign_on::redirect(&mut page, &call, &form.action, &form.email, is_chosen);
     if let Some(response) = redirect.await? {
         return Ok(response);
     }
+    let name = form.email.as_sent();
+    page.frame.flow.login_hint = is_login_name(&page, name).await?.then(|| name.to_owned());
     if page.frame.has_errors() {
-        return render(&page, &call, StatusCode::BAD_REQUEST, form.email.as_sent()).await;
+        return render(&page, &call, StatusCode::BAD_REQUEST, name).await;
     }
-    let error = if page.frame.offers.password || !form.password.as_sent().is_empty() {
+    let error = if form.action == PASSWORD || !form.password.as_sent().is_empty() {
         match log_in(&page, &call, &form).await {
             Ok(login_result) => return page.continue_login(&call, login_result).await,
             Err(error) => error,
         }
-    } else if page.frame.offers.has_mail() {
-        single_sign_on::keep_address(&mut page, &form.email).await?;
-        match Box::pin(send_mail(&page, &call, &form.email, &form.proof)).await {
+    } else {
+        match Box::pin(leave_first_step(&page, &call, &form)).await {
             Ok(response) => return Ok(response),
             Err(error) => error,
         }
-    } else {
-        Code::LoginMethodDisabled.into()
     };
-    let is_wrong_username =
-        error.code() == Code::InvalidCredentials && !form.email.as_sent().contains('@');
+    let is_wrong_username = error.code() == Code::InvalidCredentials && !name.contains('@');
     let status = page.add_error(error)?;
     if is_wrong_username && has_usernames(&page).await? {
         page.frame.form_errors = FormErrors::general(&page.frame.t.username_wrong);
     }
-    render(&page, &call, status, form.email.as_sent()).await
+    render(&page, &call, status, name).await
+}
+
+/// Redirects to the second step, so that a reload and the back button repeat no form. If that step would offer only a
+/// mail, it sends the mail instead.
+async fn leave_first_step(page: &Page, call: &Call, form: &SignInForm) -> Result<Raw, Error> {
+    let name = form.email.as_sent();
+    if !is_login_name(page, name).await? {
+        form.email.checked("email")?;
+    }
+    let offers = &page.frame.offers;
+    let is_mail_only =
+        !offers.password && offers.has_mail() && discover(page, name).await?.is_none();
+    // With `CONTINUE`, the request has not counted as a login attempt.
+    if is_mail_only && form.action != CONTINUE {
+        return send_mail(page, call, &form.email, &form.proof).await;
+    }
+    page.go_to(PATH).map(Raw)
+}
+
+/// True if a text has the form of an email address, or of a username in a tenant with usernames.
+async fn is_login_name(page: &Page, text: &str) -> Result<bool, Error> {
+    if text.parse::<Username>().is_ok() {
+        return has_usernames(page).await;
+    }
+    Ok(Email::new(text).checked("email").is_ok())
 }
 
 /// Returns the provider to which the login of an application goes at once, because the page would offer nothing else.
@@ -168,15 +225,21 @@ async fn log_in(page: &Page, call: &Call, form: &SignInForm) -> Result<LoginResu
     Ok(Passwords::of(&page.owner).log_in(&page.login_context(call), credentials).await?)
 }
 
-/// Renders the login page.
+/// Renders the login page: its second step for a valid email address or username, else the first one.
 pub async fn render(
     page: &Page,
     call: &Call,
     status: StatusCode,
     email: &str,
 ) -> Result<Raw, Error> {
+    let is_second_step = page.frame.form_errors.of("email").is_none()
+        && parameter(&call.query, "edit").is_none()
+        && is_login_name(page, email).await?;
+    let found = if is_second_step { discover(page, email).await? } else { None };
+    let requires_sso = matches!(found, Some(Discovery { is_required: true, .. }));
     let providers = match crate::saml::connection_button(page, call).await? {
         Some(button) => vec![button],
+        None if requires_sso => Vec::new(),
         None => provider_buttons(page).await?,
     };
     // A change of the account requires a recent login.
@@ -200,22 +263,31 @@ pub async fn render(
         None if is_first => frame.login_lead(),
         None => t.sign_in_again.clone(),
     };
-    page.show(
-        status,
-        &SignIn {
+    let has_form = has_form(page).await?;
+    if is_second_step && has_form {
+        let flow = HostedFlow { login_hint: Some(email.into()), ..frame.flow.clone() };
+        let template = SecondStep {
             page: frame,
             lead,
             email,
+            edit: flow.with(PATH, "edit=1"),
             signed_in,
             providers,
-            has_form: has_form(page).await?,
-            has_usernames: has_usernames(page).await?,
-            sso: Offer::of(page, email).await?,
-        },
-    )
+            has_connection: found.is_some(),
+            has_password: frame.offers.password && !requires_sso,
+            has_mail: frame.offers.has_mail() && email.contains('@') && !requires_sso,
+        };
+        return page.show(status, &template);
+    }
+    let has_usernames = has_usernames(page).await?;
+    let template =
+        FirstStep { page: frame, lead, email, signed_in, providers, has_form, has_usernames };
+    page.show(status, &template)
 }
 
 /// Renders the login page of a tenant with other settings, as one document without a script.
+///
+/// Invariant: it omits the product's style sheet, because the console shows it.
 pub async fn preview(
     call: &Call,
     tenant: TenantRef,
@@ -231,7 +303,7 @@ pub async fn preview(
     let frame = &page.frame;
     let providers = provider_buttons(&page).await?;
     let lead = frame.branded(&frame.t.sign_in_lead);
-    let template = SignIn {
+    let template = FirstStep {
         page: frame,
         lead,
         email: "",
@@ -239,7 +311,6 @@ pub async fn preview(
         providers,
         has_form: has_form(&page).await?,
         has_usernames: has_usernames(&page).await?,
-        sso: Offer::of(&page, "").await?,
     };
     template.render().map_err(|error| {
         Error::internal(format!("the preview of the sign-in page could not be rendered: {error}"))

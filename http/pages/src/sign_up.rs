@@ -75,8 +75,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    let redirect =
-        single_sign_on::redirect(&mut page, &call, &form.action, &form.email, &form.password);
+    let is_chosen = single_sign_on::is_chosen(&form.action, form.password.as_sent());
+    let redirect = single_sign_on::redirect(&mut page, &call, &form.action, &form.email, is_chosen);
     if let Some(response) = redirect.await? {
         return Ok(response);
     }

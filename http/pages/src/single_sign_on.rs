@@ -6,7 +6,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::error::Error;
 use janua_http::response::output::Raw;
-use janua_http::types::fields::{Email, FieldValue, Password};
+use janua_http::types::fields::{Email, FieldValue};
 use janua_identity::single_sign_on::Connections;
 use janua_state::identity::single_sign_on::Discovery;
 
@@ -16,7 +16,7 @@ use crate::page::Page;
 use crate::upstream::depart;
 
 /// The field `action` of the button "Continue with single sign-on".
-const ACTION: &str = "sso";
+pub(crate) const ACTION: &str = "sso";
 
 /// The offer of single sign-on in a form.
 pub(crate) struct Offer {
@@ -51,19 +51,12 @@ pub(crate) async fn connected<'a>(page: &Page, email: &'a str) -> Result<Option<
     Ok(discover(page, email).await?.map(|_| email))
 }
 
-/// Keeps an email address with a connection in the flow, so that the next page offers single sign-on.
-/// Any other one clears the hint.
-pub(crate) async fn keep_address(page: &mut Page, email: &Email) -> Result<(), Error> {
-    page.frame.flow.login_hint = connected(page, email.as_sent()).await?.map(str::to_owned);
-    Ok(())
-}
-
 /// True if the visitor has pressed the button, or has entered no password.
-fn is_chosen(action: &str, password: &str) -> bool {
+pub(crate) fn is_chosen(action: &str, password: &str) -> bool {
     action == ACTION || password.is_empty()
 }
 
-/// Selects the login of a form for the rate limit, by the same fields as [`redirect`].
+/// Selects the login of a form for the rate limit. A form with a connection and without a password sends no mail.
 pub(crate) fn by_form(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
     let form = std::str::from_utf8(request.body).ok()?;
     let [email, password, action] =
@@ -72,18 +65,18 @@ pub(crate) fn by_form(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
     Some(LoginSelector::Email { email, is_chosen: is_chosen(&action, &password) })
 }
 
-/// Returns the redirect to the identity provider, if a submitted form leads there.
+/// Returns the redirect to the identity provider, if a submitted form leads there. `is_chosen` is true if the
+/// visitor wants no other method.
 /// Adds an error to the page if the visitor has pressed the button in vain.
 pub(crate) async fn redirect(
     page: &mut Page,
     call: &Call,
     action: &str,
     email: &Email,
-    password: &Password,
+    is_chosen: bool,
 ) -> Result<Option<Raw>, Error> {
     let found = discover(page, email.as_sent()).await?;
-    if let Some(found) = found.filter(|found| found.applies(is_chosen(action, password.as_sent())))
-    {
+    if let Some(found) = found.filter(|found| found.applies(is_chosen)) {
         page.frame.flow.provider = Some(found.connection.to_string());
         page.frame.flow.login_hint = Some(email.as_sent().into());
         return depart(page, call).await.map(Some);

@@ -28,6 +28,9 @@ pub enum LoginSelector {
     Provider(String),
     /// The email address in a form. `is_chosen` is true if the visitor wants no other method than single sign-on.
     Email { email: EmailAddress, is_chosen: bool },
+    /// The first step of the sign-in page, without a password. It only looks for a connection. In `auth`, each login
+    /// would count twice.
+    Discovery,
     /// A login code, or the token of an unfinished login.
     Token(Secret, Purpose),
 }
@@ -55,6 +58,7 @@ impl LoginSelector {
                 let found = caller.tenant()?.discover(&email).await?;
                 found.is_some_and(|found| found.applies(is_chosen))
             }
+            Self::Discovery => true,
             Self::Token(token, purpose) => app.runtime()?.is_of_connection(&token, purpose)?,
         })
     }

@@ -176,7 +176,7 @@ impl<'a> Cell<'a> {
         match self.method {
             "password" => tab.submit("/ui/sign-in", &fields).await,
             "link" | "code" => {
-                tab.follow_link("/ui/magic-link").await;
+                tab.submit("/ui/sign-in", &fields[..1]).await;
                 tab.submit("/ui/magic-link/send", &fields[..1]).await;
                 let mail = scene.node.mail_to(email).await;
                 if self.method == "code" {
@@ -193,7 +193,7 @@ impl<'a> Cell<'a> {
             "provider" | "connection" => {
                 tab.submit(
                     if self.method == "provider" { "/ui/provider" } else { "/ui/sign-in" },
-                    &fields[..1],
+                    &[fields[0], ("action", "sso")],
                 )
                 .await;
                 let url = tab.0.redirect_target().parse().expect("a URL");

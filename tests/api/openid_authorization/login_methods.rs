@@ -52,7 +52,7 @@ async fn a_magic_link_returns_only_in_the_browser_that_has_requested_it() {
     for is_same_browser in [true, false] {
         let mut tab = Tab::new(&node).await;
         tab.open(&notes.address(&[])).await;
-        tab.follow_link("/ui/magic-link").await;
+        tab.submit("/ui/sign-in", &[("email", &alice.email)]).await;
         tab.submit("/ui/magic-link/send", &[("email", &alice.email)]).await;
         assert_eq!(tab.page().header("cross-origin-opener-policy"), "");
         if !is_same_browser {
@@ -74,6 +74,7 @@ async fn a_password_reset_returns_to_the_request() {
     let (node, notes, alice, mut tab) = scene(json!({})).await;
     tab.0.forget();
     tab.open(&notes.address(&[])).await;
+    tab.submit("/ui/sign-in", &[("email", &alice.email)]).await;
     tab.follow_link("/ui/forgot").await;
     tab.submit("/ui/forgot", &[("email", &alice.email)]).await;
     tab.open(&node.mail_to(&alice.email).await.link).await;

@@ -37,7 +37,7 @@ async fn nothing_but_a_login_meets_prompt_login() {
         tab.open(&notes.address(&[demand])).await;
         tab.expect_form("/ui/sign-in");
         assert!(!tab.has_form("/ui/continue"));
-        let link = tab.0.link("/ui/forgot");
+        let link = tab.0.link("/ui/sign-up");
         let flow = link.split_once('?').expect("a query").1.replace("return_page=", "x=");
         let linked = super::encode(&[("linked", "1"), ("state", &format!("{binding}.{flow}"))]);
         for shortcut in [format!("{PAGE}?{flow}"), format!("/ui/callback?{linked}")] {

@@ -36,7 +36,6 @@ async fn a_request_that_fits_into_no_head_continues_by_a_page() {
     tab.0.expect_text("http-equiv=\"refresh\"");
     tab.follow_link("/ui/sign-in").await;
     tab.sign_in(&alice).await;
-    tab.follow_link("/ui/authorize").await;
     notes.redeem(&tab).await;
 }
 
@@ -51,7 +50,7 @@ async fn a_saml_login_returns_with_the_longest_state() {
     let notes = Application::create(&node, json!({})).await;
     let mut tab = Tab::new(&node).await;
     tab.open(&notes.address(&[])).await;
-    tab.submit("/ui/sign-in", &[("email", "alice@acme.example")]).await;
+    tab.submit("/ui/sign-in", &[("email", "alice@acme.example"), ("action", "sso")]).await;
     let login = Login::at(tab.destination().parse().unwrap(), &node.api, &connection);
     let assertion = login.answered_by(provider.assertion(&connection, "alice@acme.example"));
     let posted = login.post(&assertion.signed_by(&provider.key)).await;

@@ -38,7 +38,7 @@ async fn support_finds_an_expired_secret_and_a_new_setup_link_replaces_it() {
     acme.send(Method::PATCH, &path, json!({ "clientSecret": "expired" })).await.expect_ok(200);
 
     let mut employee = Visitor::open(&node, "/ui/sign-in").await;
-    employee.post_form("/ui/sign-in", &[("email", "ada@acme.example")]).await;
+    employee.post_form("/ui/sign-in", &[("email", "ada@acme.example"), ("action", "sso")]).await;
     approve(&mut employee, &issuer, &ada).await;
     employee.expect_text("IT administrator");
     assert!(!employee.page.text.contains("invalid_client"));

@@ -11,31 +11,73 @@ const BUTTON: &str = "Continue with single sign-on";
 const ANN: &str = "ann@acme.example";
 
 #[tokio::test]
-async fn the_sign_in_page_offers_an_enabled_connection_and_reveals_no_account() {
+async fn the_second_step_depends_on_the_domain_and_reveals_no_account() {
     let scene = Scene::start().await;
-    let acme = scene.organization("acme", false).await;
-    scene.connect(&acme, false).await;
-    assert!(!scene.open(SIGN_IN).await.page.text.contains(BUTTON));
-    scene.connect(&acme, true).await;
-    let mut tab = scene.open(SIGN_IN).await;
-    tab.expect_text(BUTTON);
-    for (email, next_step) in [("", "Enter your work email"), ("a@b.example", "is not set up")] {
-        tab.submit(SIGN_IN, &[("email", email), ("action", "sso")]).await;
-        tab.expect_text(next_step);
+    scene.connect(&scene.organization("acme", false).await, true).await;
+    scene.connect(&scene.organization("disabled", false).await, false).await;
+    let first_step = scene.open(SIGN_IN).await;
+    assert!(!first_step.page.text.contains(BUTTON) && !first_step.page.text.contains("Forgot"));
+    let pages_of = async |email: &str| {
+        let mut tab = first_step.clone();
+        tab.submit(SIGN_IN, &[("email", email)]).await;
+        assert_eq!(tab.page.status, 200);
+        let second_step = tab.page.text.clone();
+        tab.submit(SIGN_IN, &[("password", "Wrong-river-11!")]).await;
+        assert_eq!(tab.page.status, 401);
+        [second_step, tab.page.text]
+    };
+    for (email, password, has_connection) in [
+        (ANN, Some(PASSWORD), true),
+        ("ann@disabled.example", Some(PASSWORD), false),
+        ("ann@example.com", None, false),
+    ] {
+        let without_account = pages_of(email).await;
+        let new = json!({ "email": email, "emailVerified": true, "password": password });
+        scene.manage(Method::POST, "/users", new).await;
+        assert_eq!(pages_of(email).await, without_account);
+        for page in without_account {
+            let (above, below) = page.split_once("current-password").unwrap();
+            assert_eq!(above.contains(BUTTON), has_connection, "{email}");
+            for method in ["/ui/magic-link/send", "data-passkey", "/ui/provider"] {
+                assert!(below.contains(method), "{method}");
+            }
+        }
     }
+}
 
-    let email = ("email", ANN);
-    let wrong = ("password", "Wrong-river-11!");
-    tab.submit(SIGN_IN, &[email, wrong]).await;
-    tab.expect_text("Your organization uses single sign-on.");
-    let without_account = tab.page.text.clone();
-    scene.api.registration(ANN, PASSWORD).await.expect_ok(201);
-    tab.submit(SIGN_IN, &[email, wrong]).await;
-    assert_eq!(tab.page.text, without_account);
+#[tokio::test]
+async fn the_first_step_leads_to_required_single_sign_on_and_else_accepts_a_password() {
+    let scene = Scene::start().await;
+    for (name, is_required) in [("optional", false), ("required", true)] {
+        scene.connect(&scene.organization(name, is_required).await, true).await;
+        let email = format!("ann@{name}.example");
+        let new = json!({ "email": email, "emailVerified": true, "password": PASSWORD });
+        scene.manage(Method::POST, "/users", new).await;
+        for (password, heading) in [("", "Sign in"), (PASSWORD, "Your account")] {
+            let mut tab = scene.open(SIGN_IN).await;
+            tab.submit(SIGN_IN, &[("email", &email), ("password", password)]).await;
+            if is_required {
+                assert!(tab.redirect_target().contains("login_hint=ann%40required.example"));
+            } else {
+                tab.expect_heading(heading);
+            }
+        }
+    }
+}
 
-    // A browser may have filled in a password.
-    tab.submit(SIGN_IN, &[email, wrong, ("action", "sso")]).await;
-    assert!(tab.redirect_target().contains("login_hint=ann%40acme.example"));
+#[tokio::test]
+async fn each_step_reports_the_error_of_its_own_field() {
+    let scene = Scene::start().await;
+    let mut tab = scene.open(SIGN_IN).await;
+    for (email, error) in [("", "Enter your email address."), ("ann", "Enter an address such as")] {
+        tab.submit(SIGN_IN, &[("email", email)]).await;
+        tab.expect_text(error);
+    }
+    tab.submit(SIGN_IN, &[("email", ANN), ("action", "sso")]).await;
+    tab.expect_text("is not set up");
+    tab.submit(SIGN_IN, &[("email", ANN)]).await;
+    tab.submit(SIGN_IN, &[]).await;
+    tab.expect_text("Enter a password.");
 }
 
 #[tokio::test]
@@ -109,22 +151,6 @@ async fn without_a_connection_an_invited_employee_joins_by_a_provider_of_the_ten
     scene.issuer.sign_in(&mut tab, &claims(ANN)).await;
     tab.submit(INVITATION, &[("action", "accept")]).await;
     tab.expect_text("You have joined the organization.");
-}
-
-#[tokio::test]
-async fn an_employee_who_waits_for_an_email_is_offered_single_sign_on() {
-    let scene = Scene::start().await;
-    scene.connect(&scene.organization("acme", true).await, true).await;
-    for (page, form) in [("/ui/forgot", "/ui/forgot"), ("/ui/magic-link", "/ui/magic-link/send")] {
-        let mut tab = scene.open(&format!("{page}?login_hint={ANN}")).await;
-        tab.submit(form, &[("email", "ann@example.com")]).await;
-        assert!(!tab.page.text.contains(BUTTON), "{page}");
-        tab.go_to(page).await;
-        tab.submit(form, &[("email", ANN)]).await;
-        assert!(tab.page.text.contains(&format!("<bdi>{ANN}</bdi>")), "{page}");
-        tab.submit(SIGN_IN, &[("action", "sso")]).await;
-        assert!(tab.redirect_target().contains("login_hint=ann%40acme.example"), "{page}");
-    }
 }
 
 #[tokio::test]

@@ -49,19 +49,36 @@ async fn other_logins_keep_their_limit_and_single_sign_on_has_one_too() {
     let code = scene.issuer.login_code(&scene.api, PROVIDER, &claims("ann@example.com")).await;
     let refused = scene.api.post(EXCHANGE, json!({ "code": code })).await;
     assert_eq!((refused.status, bucket(&refused)), (429, "auth"));
-    for (email, password, expected) in [
-        ("ann@acme.example", PASSWORD, (429, "auth")),
-        ("ann@example.com", "", (429, "auth")),
-        ("ann@acme.example", "", (200, "sso")),
+    for (email, password, action, expected) in [
+        ("ann@acme.example", PASSWORD, "continue", (429, "auth")),
+        ("ann@example.com", "", "", (429, "auth")),
+        ("ann@acme.example", "", "sso", (200, "sso")),
     ] {
         let mut tab = scene.open(&format!("{SIGN_IN}?provider={connection}")).await;
-        tab.submit(SIGN_IN, &[("email", email), ("password", password)]).await;
+        tab.submit(SIGN_IN, &[("email", email), ("password", password), ("action", action)]).await;
         assert_eq!((tab.page.status, bucket(&tab.page)), expected);
     }
     for status in [302, 429] {
         let started = scene.api.get(&format!("/auth/sso/{connection}?redirect_uri={PAGE}")).await;
         assert_eq!((started.status, bucket(&started)), (status, "sso"));
     }
+}
+
+#[tokio::test]
+async fn a_login_in_two_steps_is_one_attempt_and_its_first_step_sends_no_mail() {
+    let scene = Scene::with(&[]).await;
+    let email = ("email", "ann@example.com");
+    let mut tab = scene.open(SIGN_IN).await;
+    tab.submit(SIGN_IN, &[email]).await;
+    tab.submit(SIGN_IN, &[("password", PASSWORD)]).await;
+    assert_eq!((bucket(&tab.page), tab.page.header("x-ratelimit-remaining")), ("auth", "9"));
+
+    scene.configure(json!({ "login": { "methods": ["magicLink"] } })).await;
+    tab.go_to(SIGN_IN).await;
+    tab.submit(SIGN_IN, &[email, ("action", "continue")]).await;
+    tab.expect_heading("Sign in");
+    tab.submit("/ui/magic-link/send", &[]).await;
+    tab.expect_heading("Check your email");
 }
 
 /// Sends callbacks of a connection at once, and returns their statuses. `code` replaces those of the provider.

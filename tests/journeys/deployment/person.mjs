@@ -91,7 +91,9 @@ export class Person {
 
   async signIn(guardedUrl, password) {
     await this.page.goto(guardedUrl);
-    await this.fill({ email: this.email, password });
+    await this.fill({ email: this.email });
+    await this.click('button', /^Continue$/);
+    await this.page.getByLabel('Password', { exact: true }).fill(password);
     await this.click('button', /^Sign in$/);
   }
 

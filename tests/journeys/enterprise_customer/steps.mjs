@@ -39,6 +39,8 @@ async function enterAddress({ url }, person) {
   await person.page.goto(`${url}/projects`);
   await person.fill({ email: person.email });
   await person.sees('Sign in');
+  await person.click('button', /^Continue$/);
+  await person.reads('Your organization uses single sign-on');
   await person.click('button', SINGLE_SIGN_ON);
 }
 
@@ -146,16 +148,8 @@ async function findLogin(scene) {
     await enterAddress(scene, employee);
     await employee.page.waitForURL(`${provider.url}/**`);
   });
-  assert.equal(clicksToProvider, 1);
+  assert.equal(clicksToProvider, 2);
   assert.equal(await employee.page.locator('[name=login]').inputValue(), employee.email);
-  await enterCompanyPassword(employee);
-  await employee.isIn(url, 'Northwind');
-
-  // On another day, he types his company's password into the wrong page.
-  await employee.page.context().clearCookies();
-  await employee.signIn(`${url}/projects`, password);
-  await employee.reads('Your organization uses single sign-on');
-  await employee.click('button', SINGLE_SIGN_ON);
   await enterCompanyPassword(employee);
   await employee.isIn(url, 'Northwind');
 }

@@ -81,6 +81,7 @@ test('an administrator connects a directory, and its user signs in', async () =>
   await follow('Open sign-in page');
   const signIn = await opened;
   await signIn.getByLabel('Email address or username').fill('ada');
+  await visitor.button('Continue', signIn).click();
   await signIn.getByLabel('Password', { exact: true }).fill(password);
   await visitor.button('Sign in', signIn).click();
   await signIn.getByText('You are signed in as').waitFor();

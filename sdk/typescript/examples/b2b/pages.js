@@ -119,7 +119,7 @@ export const members = ({ organization, user, members, roles, may, done }) => la
     <h1><small>${organization.name}</small> Members</h1>
     ${may.invite && html`<form method="post">
       ${shownIn(organization)}
-      <input name="email" type="email" aria-label="Email address" placeholder="Email address" required>
+      <input name="email" inputmode="email" autocapitalize="none" aria-label="Email address" placeholder="Email address" required>
       ${roleSelect(roles, 'contributor')}
       <button class="primary">Invite</button>
     </form>`}

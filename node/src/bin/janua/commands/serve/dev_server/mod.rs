@@ -181,7 +181,7 @@ impl DevServer {
         }
         if let Some(password) = sso_password {
             text += &format!(
-                "Employee of {}, with single sign-on. Enter the email address on that page, and select\n\
+                "Employee of {}, with single sign-on. Enter the email address on that page, continue, and select\n\
                  \"Continue with single sign-on\". The company's identity provider takes the password:\n\n\
                  \x20 email            {}\n\
                  \x20 password         {password}\n\n",
