@@ -1,6 +1,7 @@
 //! Login with a mailed code.
 
 use janua_tests::response::has_exactly;
+use janua_tests::second_factors::in_persian_digits;
 use janua_tests::{Node, Session};
 use serde_json::json;
 
@@ -33,4 +34,13 @@ async fn an_unknown_address_receives_the_same_responses() {
     has_exactly(sent.data(), &["challenge", "expiresAt"]);
     let guess = json!({ "challenge": sent.text_of("challenge"), "code": "00000000" });
     node.api.post(VERIFY, guess).await.expect_error(401, "invalid_code");
+}
+
+#[tokio::test]
+async fn a_person_with_another_script_registers_and_types_a_code() {
+    let node = Node::start().await;
+    let user = node.register_verified("प्रिया").await;
+    let mut body = node.email_code(&user.email).await;
+    body["code"] = in_persian_digits(body["code"].as_str().expect("a code")).into();
+    node.api.post(VERIFY, body).await.expect_ok(200);
 }

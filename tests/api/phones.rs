@@ -2,6 +2,7 @@
 
 use janua_tests::node::answer;
 use janua_tests::response::has_exactly;
+use janua_tests::second_factors::in_persian_digits;
 use janua_tests::{Node, User, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -53,7 +54,8 @@ async fn a_number_is_verified_by_the_code_that_was_sent_to_it() {
     assert_eq!(call.body["to"], NUMBER);
     assert_eq!(call.body["tenantId"], "default");
     assert!(call.body["message"].as_str().unwrap().contains(call.body["code"].as_str().unwrap()));
-    let verified = enter_code(&alice, &call.body["code"]).await.expect_ok(200);
+    let typed = in_persian_digits(call.body["code"].as_str().unwrap());
+    let verified = enter_code(&alice, &json!(typed)).await.expect_ok(200);
     assert_eq!(verified.body["message"], "Phone number verified successfully");
     assert_eq!(alice.session.me().await.data()["phoneVerified"], true);
     enter_code(&alice, &call.body["code"]).await.expect_error(401, "token_used");

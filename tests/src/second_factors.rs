@@ -21,6 +21,12 @@ pub struct App {
     pub backup_codes: Vec<String>,
 }
 
+/// Writes the digits of a code as a Persian keyboard types them.
+pub fn in_persian_digits(code: &str) -> String {
+    let convert = |one: char| one.to_digit(10).and_then(|digit| char::from_u32(0x6f0 + digit));
+    code.chars().map(|one| convert(one).unwrap_or(one)).collect()
+}
+
 impl App {
     /// Creates an app from the secret that is shown at enrolment.
     pub fn with_secret(secret: &str) -> Self {

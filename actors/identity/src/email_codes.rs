@@ -10,6 +10,7 @@ use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::MagicLinkId;
 use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_base::text::code_characters;
 use janua_state::features::email_codes::{EmailChallenge, Send, Verify};
 use janua_state::features::magic_links;
 use janua_state::features::upstream::{FlowOutcome, NextStep};
@@ -97,7 +98,8 @@ impl<'a> EmailCodes<'a> {
     /// Decision: a plain hash of eight digits could be reversed from a backup.
     async fn mac(self, challenge: &Secret, code: &str) -> Result<SecretHash, RequestError> {
         let key = self.tenant.encryption_key().await?.derive("email code");
-        let message = format!("{} {}", challenge.expose(), code.replace(char::is_whitespace, ""));
+        let message =
+            format!("{} {}", challenge.expose(), String::from_iter(code_characters(code)));
         Ok(SecretHash(key.mac(message.as_bytes())))
     }
 }

@@ -8,6 +8,7 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::{CachedTenant, TenantRef};
+use janua_base::text::code_characters;
 use janua_state::features::phones::{Confirm, SendCode};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::outbox::Channel;
@@ -76,5 +77,6 @@ fn generate_code(random: [u8; 8]) -> Zeroizing<String> {
 
 /// Computes the digest of a code for storage.
 fn digest(cached: &CachedTenant, code: &str) -> [u8; 32] {
+    let code = Zeroizing::new(String::from_iter(code_characters(code)));
     cached.key.derive("phone code").mac(code.as_bytes())
 }

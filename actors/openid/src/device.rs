@@ -7,6 +7,7 @@ use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
 use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_base::text::code_characters;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
     Access, Client, Denial, DeviceAuthorization, DeviceRequest, StartDevice, Verdict,
@@ -38,9 +39,8 @@ pub(crate) type Polls = Arc<Cache<SecretHash, Timestamp>>;
 
 /// Formats a user code as `XXXX-XXXX`. Case, spaces and dashes are ignored.
 fn normalized(typed: &str) -> String {
-    let letters = typed.chars().filter(|letter| !letter.is_whitespace() && *letter != '-');
     let mut code = String::new();
-    for (index, letter) in letters.take(USER_CODE_LETTERS + 1).enumerate() {
+    for (index, letter) in code_characters(typed).take(USER_CODE_LETTERS + 1).enumerate() {
         code.extend((index == USER_CODE_LETTERS / 2).then_some('-'));
         code.push(letter.to_ascii_uppercase());
     }

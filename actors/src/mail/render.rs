@@ -4,6 +4,7 @@
 
 use askama::Template;
 use janua_base::ids::MessageId;
+use janua_base::text::has_only_letters_or;
 use janua_base::timestamp::Timestamp;
 use janua_services::smtp;
 use janua_services::texts::{MailTexts, Texts, count, fill};
@@ -218,14 +219,22 @@ fn on_one_line(text: &str) -> String {
 /// Decision: a person who registers chooses the name, possibly for another person's mailbox. A name
 /// is omitted if it spans lines, or if a mail program could turn it into a link.
 fn is_plainly_a_name(name: &str) -> bool {
-    let in_names = |character: char| character.is_alphabetic() || " -'’".contains(character);
-    !name.trim().is_empty() && name.chars().count() <= MAX_NAME_LENGTH && name.chars().all(in_names)
+    !name.trim().is_empty()
+        && name.chars().count() <= MAX_NAME_LENGTH
+        && has_only_letters_or(name, |other| " -'’".contains(other))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::mail::message::MailKind;
+
+    #[test]
+    fn a_name_in_any_script_is_safe_in_a_greeting() {
+        for name in ["प्रिया", "علی\u{200c}رضا", "Jose\u{301} O’Neil"] {
+            assert!(is_plainly_a_name(name), "{name}");
+        }
+    }
 
     fn message(name: &str) -> MailContent {
         MailContent {

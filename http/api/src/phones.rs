@@ -1,6 +1,7 @@
 //! Verification of phone numbers by a code.
 
 use garde::Validate;
+use janua_base::text::ascii_digit;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Limit, post};
@@ -42,14 +43,14 @@ async fn confirm(call: Call, Json(body): Json<ConfirmPhoneRequest>) -> Result<Do
 /// Request to verify a phone number with the code from the message.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct ConfirmPhoneRequest {
-    /// Six-digit code from the text message. It is valid for ten minutes.
+    /// Six-digit code from the text message, in the digits of any script. It is valid for ten minutes.
     #[serde(default)]
     #[garde(custom(six_digits))]
-    #[schema(required = true, pattern = "^[0-9]{6}$", example = "123456")]
+    #[schema(required = true, min_length = 6, max_length = 6, example = "123456")]
     code: String,
 }
 
 fn six_digits(text: &str, _: &()) -> garde::Result {
-    let formed = text.len() == 6 && text.bytes().all(|digit| digit.is_ascii_digit());
+    let formed = text.chars().count() == 6 && text.chars().all(|one| ascii_digit(one).is_some());
     if formed { Ok(()) } else { Err(garde::Error::new("must be 6 digits")) }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use janua_base::text::split_name;
 use janua_base::timestamp::Timestamp;
 use janua_http::request::json;
 use janua_http::types::fields::{FieldValue, Metadata};
@@ -332,9 +333,9 @@ impl ExportedUser {
                 .any(|other| other.eq_ignore_ascii_case(name))
         };
         if let (Some(name), None, None) = (name.filter(is_name), &first_name, &last_name) {
-            let (first, last) = name.split_once(' ').unwrap_or((&name, ""));
+            let (first, last) = split_name(&name);
             *first_name = Some(first.into());
-            *last_name = Some(last.trim().to_owned()).filter(|last| !last.is_empty());
+            *last_name = last.map(Into::into);
         }
     }
 

@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 use unicode_normalization::UnicodeNormalization;
 
+use crate::text::has_only_letters_or;
+
 /// An email address in its canonical form for storage, comparison and responses: lower case, NFC,
 /// domain in Unicode (RFC 5321 §2.3.11, RFC 5890, RFC 6530 §10.1).
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -67,7 +69,7 @@ impl FromStr for EmailAddress {
         if address.len() > MAX_LENGTH
             || quoted
             || is_routed
-            || !lower.chars().all(is_local_character)
+            || !is_local_part(&lower)
             || email_address::EmailAddress::parse_with_options(&address, options).is_err()
         {
             return Err(InvalidEmail);
@@ -77,8 +79,8 @@ impl FromStr for EmailAddress {
 }
 
 /// Beyond ASCII, a local part has only letters and digits. Invisible characters would let two email addresses look alike.
-fn is_local_character(character: char) -> bool {
-    character.is_ascii_graphic() || character.is_alphanumeric()
+fn is_local_part(text: &str) -> bool {
+    has_only_letters_or(text, |other| other.is_ascii_graphic() || other.is_numeric())
 }
 
 /// True for white space, and for marks without width such as those of the text direction.
@@ -181,7 +183,16 @@ mod tests {
             let text = format!("a{character}b@corp.example");
             assert_eq!(text.parse::<EmailAddress>(), Err(InvalidEmail), "{text:?}");
         }
-        assert!("用户@corp.example".parse::<EmailAddress>().is_ok());
+        assert_eq!("a\u{200c}b@corp.example".parse::<EmailAddress>(), Err(InvalidEmail));
+    }
+
+    #[test]
+    fn a_local_part_may_be_in_any_script() {
+        for local in ["用户", "प्रिया", "தமிழ்", "น้ำ.۱۲", "علی\u{200c}رضا"]
+        {
+            let text = format!("{local}@corp.example");
+            assert_eq!(EmailAddress::asserted(&text).map(|address| address.0), Some(text));
+        }
     }
 
     #[test]

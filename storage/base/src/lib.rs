@@ -25,6 +25,7 @@ pub mod search;
 pub mod secret;
 pub mod space;
 pub mod task;
+pub mod text;
 mod text_form;
 pub mod timestamp;
 pub mod transaction;

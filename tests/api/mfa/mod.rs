@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use janua_tests::node::answer;
 use janua_tests::response::has_exactly;
+use janua_tests::second_factors::in_persian_digits;
 use janua_tests::{App, Node, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -121,4 +122,15 @@ async fn a_login_keeps_its_device_over_both_factors() {
     let current = sessions.iter().find(|session| session["isCurrent"] == true).expect("it");
     assert_eq!(current["userAgent"], "Phone/1.0");
     assert_eq!(current["deviceId"].as_str(), Some(&*plain.text_of("session.deviceId")));
+}
+
+#[tokio::test]
+async fn a_code_in_persian_digits_is_accepted() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let mut app = alice.enrol_app().await;
+    let code = in_persian_digits(&app.code().await);
+    node.api.send_code(&alice.enter_password().await, &code).await.expect_ok(200);
+    let code = in_persian_digits(&app.backup_codes[0]);
+    node.api.send_backup_code(&alice.enter_password().await, &code).await.expect_ok(200);
 }

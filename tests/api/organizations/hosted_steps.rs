@@ -4,6 +4,7 @@ use janua_tests::User;
 use janua_tests::customers::Customer;
 use janua_tests::issuer::Issuer;
 use janua_tests::second_factors::App;
+use janua_tests::second_factors::in_persian_digits;
 use janua_tests::visitor::Visitor;
 
 use super::*;
@@ -74,7 +75,7 @@ async fn an_application_receives_the_login_after_the_steps_of_the_organization()
 
     earlier.submit(CONTINUE, &[]).await;
     earlier.submit("/ui/sign-in", &[("email", &alice.email), ("password", &alice.password)]).await;
-    earlier.submit("/ui/mfa", &[("code", &app.code().await)]).await;
+    earlier.submit("/ui/mfa", &[("code", &in_persian_digits(&app.code().await))]).await;
     assert_eq!(received(&node, &earlier).await, json!(acme));
 }
 

@@ -12,12 +12,12 @@ use base64::engine::general_purpose::STANDARD;
 use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
+use janua_base::text::code_characters;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
 use qrcode::render::svg;
 use qrcode::{EcLevel, QrCode};
 use totp_rs::{Algorithm, Builder, TotpError};
-use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
 /// Number of backup codes of a user.
@@ -167,14 +167,9 @@ impl Seed {
 
     /// Returns the time step of a code, if it is the current one or adjacent to it (RFC 6238 §5.2).
     pub fn step_of(&self, code: &str, now: Timestamp) -> Option<u64> {
-        let digits: Zeroizing<String> = Zeroizing::new(letters_of(code).collect());
+        let digits: Zeroizing<String> = Zeroizing::new(code_characters(code).collect());
         self.app().build_noncompliant().check(&digits, now.unix_seconds())
     }
-}
-
-/// Returns the letters and digits of a typed code. Some keyboards type full-width digits or replace hyphens by dashes.
-pub(super) fn letters_of(code: &str) -> impl Iterator<Item = char> {
-    code.nfkc().filter(|character| character.is_alphanumeric())
 }
 
 fn unusable(error: TotpError) -> RequestError {
@@ -212,7 +207,7 @@ fn generate_backup_code(clock: &dyn Clock) -> Secret {
 pub(super) fn hash_of_backup_code(user: UserId, code: &str) -> SecretHash {
     let mut plain = Zeroizing::new(user.to_string());
     plain.push(' ');
-    for letter in letters_of(code).take(64) {
+    for letter in code_characters(code).take(64) {
         plain.push(match letter.to_ascii_lowercase() {
             'o' => '0',
             'i' | 'l' => '1',

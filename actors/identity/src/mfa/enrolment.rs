@@ -8,6 +8,7 @@ use janua_actors::session::SessionCookie;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
+use janua_base::text::code_characters;
 use janua_services::hashing::Plaintext;
 use janua_services::webauthn::AssertionResponse;
 use janua_state::features::mfa::{
@@ -19,7 +20,7 @@ use janua_state::frame::command::Rejection;
 use zeroize::Zeroizing;
 
 use super::Mfa;
-use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};
+use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, qr_code};
 use crate::passkeys::Passkeys;
 use crate::reauthentication::Reauthentication;
 
@@ -221,7 +222,7 @@ impl Mfa<'_> {
         caller: &SessionCaller,
         code: &str,
     ) -> Result<Proof, RequestError> {
-        if letters_of(code).count() > 8 {
+        if code_characters(code).count() > 8 {
             return Ok(Proof::BackupCode(hash_of_backup_code(caller.user(), code)));
         }
         self.proof_of_totp(caller.user(), code).await

@@ -2,6 +2,7 @@
 
 use askama::Template;
 use http::StatusCode;
+use janua_base::text::ascii_digit;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -125,7 +126,7 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
             Ok("phone")
         }
         "verify-phone" => {
-            let code = form.code.replace(|character: char| !character.is_ascii_digit(), "");
+            let code = String::from_iter(form.code.chars().filter_map(ascii_digit));
             let code = OneTimeCode::new(code).checked("code")?;
             let phones = Phones::of(&caller.tenant);
             match phones.confirm(&context, caller, code.expose()).await.map_err(Error::from) {
