@@ -143,17 +143,40 @@ async fn refreshed(server: &TestServer, data: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_previous_refresh_token_ends_the_session_after_ten_seconds() {
+async fn a_refresh_token_works_until_its_successor_is_used() {
     let machine = Machine::default();
     let server = machine.server().await;
     let first = server.register("alice@example.com").await;
-    let next = refreshed(&server, &first).await;
+    let successor = |data: &Value| data["session"]["refreshToken"].as_str().unwrap().to_owned();
+    let lost = refreshed(&server, &first).await;
     machine.pass(9_500);
-    assert_eq!(refresh(&server, &first).await.status, 200);
+    assert_eq!(successor(&refreshed(&server, &first).await), successor(&lost));
     machine.pass(1_000);
-    assert_eq!(refresh(&server, &first).await.status, 401);
-    server.get("/users/me", &token(&next)).await.expect_error(401, "session_revoked");
-    assert_eq!(refresh(&server, &next).await.status, 401);
+    let retried = refreshed(&server, &first).await;
+    assert_ne!(successor(&retried), successor(&lost));
+    assert_eq!(refresh(&server, &retried).await.status, 200);
+    refresh(&server, &first).await.expect_error(401, "token_used");
+}
+
+#[tokio::test]
+async fn a_theft_ends_the_session_whichever_party_refreshes_first() {
+    let machine = Machine::default();
+    let server = machine.server().await;
+    for (email, parties) in
+        [("a@example.com", ["thief", "user"]), ("b@example.com", ["user", "thief"])]
+    {
+        let stolen = server.register(email).await;
+        let of_first = refreshed(&server, &stolen).await;
+        machine.pass(11_000);
+        let mut of_second = refreshed(&server, &stolen).await;
+        if parties[1] == "thief" {
+            // Further refreshes hide nothing.
+            of_second = refreshed(&server, &of_second).await;
+        }
+        refresh(&server, &of_first).await.expect_error(401, "token_used");
+        refresh(&server, &of_second).await.expect_error(401, "session_revoked");
+        server.get("/users/me", &token(&of_second)).await.expect_error(401, "session_revoked");
+    }
 }
 
 #[tokio::test]

@@ -20,6 +20,6 @@ async fn a_logout_with_a_forged_token_causes_no_proposal() {
     let tenant =
         server.app.runtime().unwrap().tenant(TenantNumber::DEFAULT).await.unwrap().unwrap();
     let before = tenant.shard().read().await.unwrap().next_index();
-    assert!(Sessions::of(&tenant).log_out(&Context::system(), &forged.text(), None).await.is_err());
+    assert!(Sessions::of(&tenant).log_out(&Context::system(), &forged.text()).await.is_err());
     assert_eq!(tenant.shard().read().await.unwrap().next_index(), before);
 }

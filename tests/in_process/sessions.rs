@@ -60,7 +60,8 @@ async fn a_lost_response_is_repeated_with_its_key_after_the_grace_period() {
     assert_eq!(me.status, 200, "the first access token has expired");
     let successor = second["refreshToken"].as_str().unwrap();
     refresh(&server, successor, "one").await.expect_error(409, "idempotency_conflict");
-    refresh(&server, refresh_token(&data), "two").await.expect_error(401, "token_used");
+    assert_eq!(refresh(&server, refresh_token(&data), "two").await.status, 200);
+    refresh(&server, successor, "three").await.expect_error(401, "token_used");
     refresh(&server, refresh_token(&data), "one").await.expect_error(401, "session_revoked");
 }
 

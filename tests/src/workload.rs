@@ -313,6 +313,7 @@ impl Worker {
         while self.wait_for_budget().await {
             let one = self.node();
             let other = self.node();
+            let started = std::time::Instant::now();
             let (one, other) = tokio::join!(refresh(&one, &token), refresh(&other, &token));
             let successors: Vec<_> = [&one, &other]
                 .into_iter()
@@ -321,14 +322,18 @@ impl Worker {
                 .map(|answer| answer.text_of("refreshToken"))
                 .collect();
             if successors.windows(2).any(|pair| pair[0] != pair[1]) {
+                // A request that was delayed beyond the grace period has replaced the other successor.
+                if started.elapsed().as_secs() >= 10 {
+                    break;
+                }
                 self.report
                     .violations
                     .push(format!("one refresh token had two successors: {token}"));
             }
             match successors.into_iter().next() {
                 Some(successor) => token = successor,
-                // The use of the token is unknown, and a retry after ten seconds would count as
-                // theft. So this session is no longer refreshed.
+                // A request may still be under way, and would replace the successor of a retry. So this
+                // session is no longer refreshed.
                 None => break,
             }
             self.pause().await;

@@ -10,10 +10,13 @@ use janua_state::frame::command::Rejection;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::Organization;
 use janua_state::identity::organizations::access::SessionRequest;
-use janua_state::identity::sessions::{Claims, Session, TokenUse};
+use janua_state::identity::sessions::{Claims, LogOut, Session, TokenUse};
 
 use super::Usage;
 use crate::error::RequestError;
+use crate::proposal::PreparedCommand;
+use crate::replica_reads::require_leader;
+use crate::request::context::Context;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
@@ -39,19 +42,26 @@ pub struct SessionRights {
 impl TenantRef {
     /// Authenticates the session of a refresh token for an authenticated server, and rotates nothing.
     ///
-    /// Decision: a confidential client needs no rotation (RFC 9700 §4.14.2). Only its refreshes detect a stolen token.
+    /// Decision: a confidential client needs no rotation (RFC 9700 §4.14.2).
     ///
     /// # Errors
-    /// `InvalidToken` for a replaced token, and the rejections of an ended session.
+    /// `TokenUsed` as for a refresh, which also ends the session, and the rejections of an ended session.
     pub async fn authenticate_refresh_token(
         &self,
+        context: &Context,
         token: &Secret,
     ) -> Result<SessionCaller, RequestError> {
         let token = self.refresh_token(token)?.presented();
         let now = self.node().clock.now();
         let stored = self.view(&self.read().await?).session_of_token(&token)?;
         if stored.token_use(&token, None, now) == TokenUse::Reused {
-            return Err(Rejection::InvalidToken.into());
+            // A server may only check for an hour, while a thief refreshes. A logout with this token records the reuse.
+            require_leader()?;
+            let log_out = async {
+                Ok(PreparedCommand::new(&LogOut { token: Some(token) })?.sent_by(token.user))
+            };
+            Box::pin(self.propose_with(&context.for_step(), log_out)).await?;
+            return Err(Rejection::TokenUsed.into());
         }
         let active = self.check(token.user, token.session, Usage::Activity).await?;
         Ok(SessionCaller { tenant: self.clone(), active, token_expires: None })

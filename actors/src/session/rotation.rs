@@ -41,7 +41,7 @@ impl TenantRef {
     ///
     /// # Errors
     /// - `InvalidToken` for a malformed or forged token. The session that it names continues.
-    /// - `TokenUsed` for a replaced token, unless the request repeats the last refresh. This also ends the session.
+    /// - `TokenUsed` for a token that is older than the previous one, or was replaced unused. This also ends the session.
     /// - `SessionExpired` or `SessionRevoked`: the user must sign in again.
     /// - A rule for logins that the session no longer meets, such as a required second factor. The session remains.
     /// - `IdempotencyConflict` if the new token comes with the `Idempotency-Key` of the previous refresh.

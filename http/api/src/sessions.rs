@@ -49,7 +49,7 @@ pub fn capability() -> Capability {
             .with_impersonation(true)
             .describes("Exchange a refresh token for a new refresh token and access token")
             .counted_for(CountedFor::Session)
-            // A retried request with a recently used token receives the same successor.
+            // A token works until its successor has been used.
             .idempotent()
             .tenant_from_body()
             .errors(&[
@@ -90,6 +90,7 @@ pub fn capability() -> Capability {
             .errors(&[
                 Code::InsufficientPermissions,
                 Code::OrganizationNotFound,
+                Code::TokenUsed,
                 Code::SessionRevoked,
                 Code::SessionExpired,
                 Code::AccountSuspended,
@@ -115,7 +116,7 @@ pub fn capability() -> Capability {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "refreshToken": "rt_1_…" })))]
 pub struct RefreshTokenRequest {
-    /// Latest refresh token of the session. It works once; the response has the next one.
+    /// Latest refresh token of the session. The response has the next one. It works until that one is used.
     #[garde(dive)]
     refresh_token: Token,
 }
@@ -128,10 +129,6 @@ pub struct LogOutRequest {
     #[garde(skip)]
     #[schema(example = "rt_1_…")]
     refresh_token: Option<String>,
-    /// The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh.
-    #[garde(length(chars, max = 255))]
-    #[schema(max_length = 255, example = "8e03978e-40d5-43e8-bc93-6894a57f9324")]
-    refresh_key: Option<String>,
 }
 
 /// Request to check a session. It has either `refreshToken` or `accessToken`.
@@ -227,7 +224,7 @@ async fn check(
     let (caller, named) = match token {
         CheckedToken::Refresh(token) => {
             let tenant = issuer_of(&call, &token).await?;
-            (tenant.authenticate_refresh_token(&token).await?, named)
+            (tenant.authenticate_refresh_token(&call.context(), &token).await?, named)
         }
         CheckedToken::Access(token, accepted) => {
             let caller = holder_of(&call, token, &accepted).await?;
@@ -298,9 +295,7 @@ async fn log_out(
         Some(token) => {
             let token = Secret::given(&token);
             let tenant = call.tenant_of(&token, Purpose::RefreshToken).await?;
-            Sessions::of(&tenant)
-                .log_out(&call.context(), &token, body.refresh_key.as_deref())
-                .await?;
+            Sessions::of(&tenant).log_out(&call.context(), &token).await?;
         }
         None => {
             let caller = call.authenticate().await;

@@ -169,7 +169,7 @@ def test_a_refresh_whose_response_was_lost_succeeds_after_the_grace_period(
     losing = JanuaClient(api_key=API_KEY, base_url=URLS, max_retries=0, http_client=http)
     with pytest.raises(APIConnectionError):
         losing.with_session(expired).users.me.get()
-    # The server accepts the previous token with any key for 10 seconds.
+    # For 10 seconds, any key receives the same successor.
     time.sleep(10.5)
     user = janua.with_session(SessionTokens.model_validate_json(stored))
     user.users.me.get()

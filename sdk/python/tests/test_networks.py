@@ -93,12 +93,14 @@ def test_a_session_survives_a_failed_store_and_a_wrong_clock(
     operator.admin.tenants.revoke_signing_keys(tenant)
     with pytest.raises(OSError, match="disk"):
         janua.with_session(stored, on_refresh=fail).users.me.get()
-    # The server accepts the previous token with any key for 10 seconds. The new access token expires too.
+    # For 10 seconds, any key receives the same successor. The new access token expires too.
     time.sleep(11)
     now = time.time
     monkeypatch.setattr(time, "time", lambda: now() - 300)
     user = JanuaClient(base_url=URLS).with_session(SessionTokens.model_validate_json(stored.model_dump_json()))
     assert janua.with_options(token=user.access_token()).users.me.get()
+    assert user.session
+    janua.auth.refresh(refresh_token=user.session.refresh_token)
     with pytest.raises(AuthenticationError, match="token_used"):
         janua.auth.refresh(refresh_token=stored.refresh_token)
 

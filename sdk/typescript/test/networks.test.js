@@ -46,10 +46,11 @@ test('a session survives a storage that has failed, and a thief is still detecte
   const set = (session) => (session.refreshKey ? kept.set(session) : Promise.reject(new Error('The disk is full')));
   const failing = new JanuaClient({ baseUrl, storage: { get: kept.get, set } });
   await assert.rejects(failing.session.refresh(stolen), { message: 'The disk is full' });
-  // The server accepts the previous token with any key for 10 seconds. The new access token expires too.
+  // For 10 seconds, any key receives the same successor. The new access token expires too.
   await sleep(11_000);
   const janua = new JanuaClient({ baseUrl, storage: kept });
   assert.equal((await janua.users.me.get()).id, user.id);
+  await janua.session.refresh(kept.get());
   await assert.rejects(janua.auth.refresh({ refreshToken: stolen.refreshToken }), { code: 'token_used' });
   await assert.rejects(janua.users.me.get(), { status: 401 });
 });

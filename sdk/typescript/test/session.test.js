@@ -129,7 +129,7 @@ test('a refresh whose response was lost succeeds after the grace period, also in
       },
     });
   await assert.rejects(clientThat(true).session.refresh(storage.get()), { code: 'connection_failed' });
-  // The server accepts the previous token with any key for 10 seconds.
+  // For 10 seconds, any key receives the same successor.
   await sleep(10_500);
   await clientThat(false).session.refresh(storage.get());
   assert.equal(storage.get().refreshKey, undefined);

@@ -92,7 +92,10 @@ impl Refresh {
         }
         require_same_resource(live.resource.as_ref(), self.resource.as_deref())?;
         let mut issuance = live.issue(context, family.id, self.scopes(&live)?)?;
-        let rotates = live.client.settings.rotates_refresh_tokens || live.client.is_public();
+        // The holder of the previous token needs a successor, also if rotation was turned off meanwhile.
+        let rotates = live.client.settings.rotates_refresh_tokens
+            || live.client.is_public()
+            || family.token != self.presented.hashes;
         issuance.salt = rotates.then_some(self.salt);
         if let TokenUse::Repeated(salt) = token_use {
             issuance.salt = Some(salt);
@@ -110,7 +113,9 @@ impl Refresh {
         live.grant.record_use(context)?;
         let successor =
             Successor { secret: self.successor, salt: self.salt, idempotency_key: None };
-        family.rotation = rotates.then(|| Rotation::rotate(&mut family.token, successor, now));
+        let presented = &self.presented.hashes;
+        family.rotation =
+            rotates.then(|| Rotation::rotate(&mut family.token, presented, successor, now));
         (family.issued, family.expires) = (now, live.session.expires);
         context.put::<Family>(family.key(), &family)?;
         Ok(issuance)

@@ -47,7 +47,7 @@ async fn a_check_gives_the_named_organization_or_none() {
 }
 
 #[tokio::test]
-async fn a_check_needs_the_key_of_its_application_and_the_latest_token() {
+async fn a_check_needs_the_key_of_its_application_and_a_token_that_works() {
     let machine = Machine::default();
     let product = Product::on(machine.server().await).await;
     let session = product.session_of_bob().await;
@@ -60,24 +60,36 @@ async fn a_check_needs_the_key_of_its_application_and_the_latest_token() {
 
     let rotated = product.rotate(&session).await;
     machine.pass(11_000);
-    product.call("POST /sessions/check", session).await.expect_error(401, "invalid_token");
+    product.must("POST /sessions/check", session).await;
     product.must("POST /sessions/check", rotated.clone()).await;
     product.must("POST /auth/logout", rotated.clone()).await;
     product.call("POST /sessions/check", rotated).await.expect_error(401, "session_revoked");
 }
 
 #[tokio::test]
-async fn a_logout_after_a_lost_refresh_is_no_reuse_with_the_key_of_that_refresh() {
+async fn a_check_with_a_replaced_successor_ends_the_session() {
     let machine = Machine::default();
     let product = Product::on(machine.server().await).await;
-    for (key, status) in [("key", 200), ("other", 401)] {
-        let mut session = product.session_of_bob().await;
-        let rotated = product.rotate(&session).await;
-        machine.pass(11_000);
-        session["refreshKey"] = key.into();
-        assert_eq!(product.call("POST /auth/logout", session).await.status, status);
-        product.call("POST /auth/refresh", rotated).await.expect_error(401, "session_revoked");
-    }
+    let stolen = product.session_of_bob().await;
+    let of_user = product.rotate(&stolen).await;
+    machine.pass(11_000);
+    product.must("POST /sessions/check", of_user.clone()).await;
+    let of_thief = product.must("POST /auth/refresh", stolen).await;
+    product.call("POST /sessions/check", of_user).await.expect_error(401, "token_used");
+    product.call("POST /auth/refresh", of_thief).await.expect_error(401, "session_revoked");
+    let events = product.must("GET /events?types=session.reuse_detected", Value::Null).await;
+    assert_eq!(events["events"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn a_logout_works_after_a_lost_refresh() {
+    let machine = Machine::default();
+    let product = Product::on(machine.server().await).await;
+    let session = product.session_of_bob().await;
+    let rotated = product.rotate(&session).await;
+    machine.pass(11_000);
+    product.must("POST /auth/logout", session).await;
+    product.call("POST /auth/refresh", rotated).await.expect_error(401, "session_revoked");
 }
 
 #[tokio::test]

@@ -255,8 +255,8 @@ async fn a_reused_token_spares_the_browser_and_a_new_password_ends_its_cookie() 
     assert_eq!((listed.len(), parents.len(), parents[0]), (4, 2, parents[1]));
     assert!(listed.iter().any(|session| session["id"] == *parents[0]));
 
-    assert_eq!(server.post("/auth/refresh", refresh_token(&second)).await.status, 200);
-    machine.pass(11_000);
+    let next = server.post("/auth/refresh", refresh_token(&second)).await.json()["data"].take();
+    assert_eq!(server.post("/auth/refresh", next).await.status, 200);
     server.post("/auth/refresh", refresh_token(&second)).await.expect_error(401, "token_used");
     assert_eq!((me(&server, &first).await, me(&server, &second).await), (200, 401));
 

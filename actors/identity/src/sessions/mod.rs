@@ -21,7 +21,7 @@ use janua_state::identity::applications::{AccessStep, ApplicationId};
 use janua_state::identity::callbacks::application_rules;
 use janua_state::identity::device_tokens::RemoveDevice;
 use janua_state::identity::sessions::{
-    LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, TokenUse, Transfer,
+    LogOut, OrganizationChoice, Revoke, RevokeOthers, Session, Transfer,
 };
 
 /// A user, their session, and the hash of the cookie that the request has presented or obtained.
@@ -61,33 +61,18 @@ impl<'a> Sessions<'a> {
 
     /// Ends the session of a refresh token.
     ///
-    /// `refresh_key` is the `Idempotency-Key` of the token's refresh. Its holder can repeat that refresh at any time, so
-    /// the replaced token then stands for its successor.
-    ///
     /// # Errors
     /// - `InvalidToken` for a malformed or forged token. The session that it names continues.
-    /// - `TokenUsed` for a replaced token. Its session ends, but the other sessions of its browser continue.
+    /// - `TokenUsed` as for a refresh. Its session ends, but the other sessions of its browser continue.
     /// - `SessionExpired` or `SessionRevoked` if the session has ended before.
-    pub async fn log_out(
-        self,
-        context: &Context,
-        token: &Secret,
-        refresh_key: Option<&str>,
-    ) -> Result<(), RequestError> {
-        let given = self.tenant.refresh_token(token)?;
-        let refresh_key = refresh_key.map(|key| SecretHash::of(key).0);
+    pub async fn log_out(self, context: &Context, token: &Secret) -> Result<(), RequestError> {
+        let token = self.tenant.refresh_token(token)?.presented();
         let logged_out = self.tenant.propose_with(context, async {
-            let token = given.presented();
-            let now = self.tenant.node().clock.now();
             let found = self.tenant.view(&self.tenant.read().await?).session_of_token(&token);
-            let token = match found.map(|session| session.token_use(&token, refresh_key, now)) {
-                // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
-                Err(ApplyError::Rejected(Rejection::InvalidToken)) => {
-                    return Err(Rejection::InvalidToken.into());
-                }
-                Ok(TokenUse::Repeated(salt)) => given.successor(&salt).presented(),
-                _ => token,
-            };
+            // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
+            if let Err(ApplyError::Rejected(Rejection::InvalidToken)) = found {
+                return Err(Rejection::InvalidToken.into());
+            }
             Ok(PreparedCommand::new(&LogOut { token: Some(token) })?.sent_by(token.user))
         });
         logged_out.await.map(drop)

@@ -93,7 +93,7 @@ export class CookieVisit extends Visit {
     return this.sessions.check(this.#state!.credentials, query, this.caller);
   }
 
-  /** Another request may have replaced the refresh token, so `invalid_token` proves nothing. */
+  /** A wrong key of the application also causes `invalid_token`, so that code proves nothing. */
   protected override provesEnd(error: JanuaError): boolean {
     return super.provesEnd(error) && error.code !== 'invalid_token';
   }

@@ -234,9 +234,9 @@ export class Sessions {
   }
 
   /** Revokes the session, and the browser's session at the hosted pages. It also works after a lost refresh. */
-  async end({ refreshToken, refreshKey }: Tokens, caller: Caller): Promise<void> {
+  async end({ refreshToken }: Tokens, caller: Caller): Promise<void> {
     try {
-      await this.server.request('POST /auth/logout', { body: { refreshToken, refreshKey } }, optionsOf(caller));
+      await this.server.request('POST /auth/logout', { body: { refreshToken } }, optionsOf(caller));
     } catch (error) {
       if (!hasEnded(error)) throw error;
       await this.ruleOutWrongKey(error, caller);

@@ -305,12 +305,15 @@ async function attack(context, name) {
     );
     assert.deepEqual(new Set(await Promise.all(requests)), new Set([200]));
     for (const agent of [lost.copy(), victim, thief]) assert.equal(await statusOf(agent), 200);
-    // The server accepts the previous refresh token with any key for 10 seconds.
+    // For 10 seconds, any key receives the same successor.
     await sleep(10_500);
     for (const agent of [parallel, lost, victim]) assert.equal(await statusOf(agent, '/dashboard', otherUrl), 200);
     await sleep(10_500);
-    assert.equal(await statusOf(thief), 303);
+    // The thief's refresh replaces the victim's token, whose next use ends the session.
+    assert.equal(await statusOf(thief), 200);
     assert.equal(await statusOf(victim), 303);
+    await sleep(10_500);
+    assert.equal(await statusOf(thief), 303);
     for (const agent of [parallel, lost]) assert.equal(await statusOf(agent), 200);
   });
 }

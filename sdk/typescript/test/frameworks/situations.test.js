@@ -484,7 +484,7 @@ const SITUATIONS = [
       const agent = await signIn();
       calls();
       await until(async () => (await jsonOf(agent.copy(), url + guarded())) && calls().includes('/auth/refresh'), 2000);
-      // The server accepts the previous refresh token with any key for 10 seconds.
+      // For 10 seconds, any key receives the same successor.
       await sleep(10_500);
       assert.equal(await statusOf(agent, `${url}/auth/logout`, POST), 303);
       assert.deepEqual(await sessionsOf(agent), []);

@@ -51,11 +51,12 @@ fn a_reused_refresh_token_ends_its_family_and_not_the_browser() {
         assert_eq!(scene.issue(refresh(2, 2, successor)).unwrap().salt, Some([3; 32]));
     }
     scene.pass(PREDECESSOR_GRACE * 2);
+    assert_eq!(scene.issue(refresh(2, 2, 5)).unwrap().salt, Some([5; 32]), "a late retry");
     scene.disk = SpaceState::Full;
-    assert_eq!(scene.propose(refresh(2, 3, 4)).err(), Some(Rejection::InsufficientStorage));
-    assert_eq!(scene.issue(refresh(2, 2, 4)), Err(Denial::Reused));
+    assert_eq!(scene.propose(refresh(2, 5, 4)).err(), Some(Rejection::InsufficientStorage));
+    assert_eq!(scene.issue(refresh(2, 3, 4)), Err(Denial::Reused));
     scene.disk = SpaceState::Normal;
-    assert_eq!(scene.issue(refresh(2, 3, 4)), Err(Denial::Unknown));
+    assert_eq!(scene.issue(refresh(2, 5, 4)), Err(Denial::Unknown));
     assert!(scene.has_event("session.reuse_detected"));
     assert_eq!((scene.count::<Session>(), scene.count::<Logout>()), (1, 0));
 }
@@ -236,10 +237,21 @@ fn the_dpop_key_of_a_thief_hides_no_reuse() {
         scene.issue(RedeemCode { family, ..redeem(2) }).unwrap();
         scene.issue(Refresh { dpop_key: Some("thief".into()), ..refresh(2, 2, 3) }).unwrap();
         assert_eq!(scene.list::<Family>(())[0].dpop_key, first_key);
-        scene.pass(PREDECESSOR_GRACE * 2);
-        assert_eq!(scene.issue(refresh(2, 2, 4)), Err(Denial::Reused));
+        scene.issue(Refresh { dpop_key: Some("thief".into()), ..refresh(2, 3, 4) }).unwrap();
+        assert_eq!(scene.issue(refresh(2, 2, 5)), Err(Denial::Reused));
         assert!(!scene.is_alive(2));
     }
+}
+
+#[test]
+fn a_late_retry_receives_a_successor_although_rotation_was_turned_off() {
+    let mut scene = Scene::new();
+    scene.authorize(2, approval(1, "openid"));
+    scene.issue(refresh(2, 2, 3)).unwrap();
+    scene.change_client(|client| client.rotates_refresh_tokens = false);
+    scene.pass(PREDECESSOR_GRACE * 2);
+    assert_eq!(scene.issue(refresh(2, 2, 4)).unwrap().salt, Some([4; 32]));
+    assert_eq!(scene.issue(refresh(2, 4, 5)).unwrap().salt, None);
 }
 
 #[test]

@@ -219,7 +219,7 @@ class AsyncWebSessions:
         try:
             return await self._check(session, address, is_early=True, group=group)
         except JanuaError as error:
-            # For a cookie, `invalid_token` also means that a parallel request has replaced the refresh token.
+            # For a cookie, `invalid_token` can also mean that the application's key is wrong.
             if _has_ended(error) and (isinstance(session, TokenSession) or not _is_invalid_token(error)):
                 self._forget(session, error)
                 return None
@@ -238,10 +238,8 @@ class AsyncWebSessions:
 
     async def end(self, credentials: Credentials, address: str | None) -> None:
         """Revokes the session, and the browser's session at the hosted pages."""
-        token, key = credentials.refresh_token, credentials.refresh_key
         try:
-            # With the key, it also works after a refresh whose cookie the browser has not stored.
-            await self.server_for(address).auth.logout(refresh_token=token, refresh_key=key)
+            await self.server_for(address).auth.logout(refresh_token=credentials.refresh_token)
         except APIError as error:
             if not _has_ended(error):
                 raise

@@ -75,7 +75,8 @@ impl Command for Refresh {
         }
         let Self { salt, idempotency_key, .. } = self;
         let successor = Successor { secret: self.successor, salt, idempotency_key };
-        session.rotation = Some(Rotation::rotate(&mut session.token, successor, now));
+        let presented = &self.presented.hashes;
+        session.rotation = Some(Rotation::rotate(&mut session.token, presented, successor, now));
         session.renew(context, self.sliding_ttl_ms)?;
         Ok(RefreshedSession { claims: session.claims(context, &self.access)?, salt })
     }
@@ -175,7 +176,7 @@ fn live_session(
     Ok(session)
 }
 
-/// The session that a refresh token may log out: with its current token, or with the predecessor in its grace period.
+/// The session that a refresh token may log out: with its current token, or with the previous one.
 ///
 /// Invariant: the token of an ended session and an older token reach no other session of the browser.
 pub(super) fn session_to_log_out(

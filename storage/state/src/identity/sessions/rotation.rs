@@ -1,5 +1,10 @@
-//! Rotation of refresh tokens (RFC 9700 §4.14), for sessions and for the OpenID provider. A repeated request receives
-//! the same successor; a later use of the token proves that it was stolen.
+//! Rotation of refresh tokens (RFC 9700 §4.14), for sessions and for the OpenID provider.
+//!
+//! Decision: a token works until its successor has been used, because the response with the successor may have been
+//! lost. A late retry receives a new successor, which replaces the unused one.
+//!
+//! Invariant: a token has one valid successor. If a thief and the client both refresh, one of them therefore holds a
+//! replaced token, whose use ends the session.
 
 use std::time::Duration;
 
@@ -11,7 +16,7 @@ use super::{REUSE_DETECTED, Rotation, Session};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 
-/// Time for which the previous token still returns the current one, for two concurrent tabs or a lost response.
+/// Time for which the previous token still returns the current one, for two tabs or two nodes.
 pub const PREDECESSOR_GRACE: Duration = Duration::from_secs(10);
 
 /// The values with which a request replaces a refresh token.
@@ -28,11 +33,11 @@ pub struct Successor {
 /// The meaning of a presented refresh token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TokenUse {
-    /// It is the current token.
-    First,
+    /// It receives a new successor: it is the current token, or the previous one in a late retry.
+    Renewable,
     /// The request repeats the last rotation, which had this salt: within the grace period, or with the same key.
     Repeated([u8; 32]),
-    /// It was replaced earlier.
+    /// Its successor was used, or it was itself replaced before its use. This never changes again.
     Reused,
 }
 
@@ -45,25 +50,28 @@ impl TokenUse {
         now: Timestamp,
     ) -> Self {
         match rotation {
-            Some(last)
-                if last.predecessor == presented.secret
-                    && (now.distance(last.at) <= PREDECESSOR_GRACE
-                        || last.has_key(idempotency_key)) =>
-            {
-                Self::Repeated(last.salt)
+            Some(last) if last.predecessor == presented.secret => {
+                let is_repeated =
+                    now.distance(last.at) <= PREDECESSOR_GRACE || last.has_key(idempotency_key);
+                if is_repeated { Self::Repeated(last.salt) } else { Self::Renewable }
             }
-            _ if current == presented => Self::First,
+            _ if current == presented => Self::Renewable,
             _ => Self::Reused,
         }
     }
 }
 
 impl Rotation {
-    /// Replaces the current token.
-    pub fn rotate(current: &mut TokenHashes, successor: Successor, now: Timestamp) -> Self {
+    /// Replaces the current token by a successor of the presented one.
+    pub fn rotate(
+        current: &mut TokenHashes,
+        presented: &TokenHashes,
+        successor: Successor,
+        now: Timestamp,
+    ) -> Self {
         let Successor { secret, salt, idempotency_key } = successor;
-        let predecessor = std::mem::replace(&mut current.secret, secret);
-        Self { predecessor, at: now, salt, idempotency_key }
+        current.secret = secret;
+        Self { predecessor: presented.secret, at: now, salt, idempotency_key }
     }
 
     /// True if a request with this `Idempotency-Key` has caused the rotation.

@@ -348,14 +348,10 @@ fn one_login_yields_at_most_ten_new_cookies() {
 }
 
 #[test]
-fn the_previous_refresh_token_logs_the_browser_out_only_in_its_grace_period() {
-    for (seconds, result, left) in
-        [(10, Ok(()), vec![4]), (11, Err(Rejection::TokenUsed), vec![1, 3, 4])]
-    {
-        let mut world = World::with_browser();
-        let log_out = LogOut { token: Some(world.presented(2)) };
-        assert!(world.refresh(2, 12).is_ok());
-        world.pass(Duration::from_secs(seconds));
-        assert_eq!((world.propose(log_out), world.live_sessions()), (result, left));
-    }
+fn the_previous_refresh_token_logs_the_browser_out_while_its_successor_is_unused() {
+    let mut world = World::with_browser();
+    let log_out = LogOut { token: Some(world.presented(2)) };
+    assert!(world.refresh(2, 12).is_ok());
+    world.pass(Duration::from_secs(11));
+    assert_eq!((world.propose(log_out), world.live_sessions()), (Ok(()), vec![4]));
 }

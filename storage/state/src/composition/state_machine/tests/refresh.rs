@@ -1,4 +1,4 @@
-//! Refresh tokens: single-use, with a constant state per session.
+//! Refresh tokens: rotated at each use, with a constant state per session.
 
 use super::*;
 use crate::identity::sessions::{LogOut, Session};
@@ -22,21 +22,30 @@ fn a_refresh_token_is_used_once_and_a_simultaneous_request_receives_the_same_suc
 }
 
 #[test]
-fn a_used_refresh_token_ends_the_session() {
-    for late in [Duration::from_millis(10_001), Duration::ZERO] {
-        let mut world = World::new();
-        world.register(ALICE).expect("a session");
-        assert!(world.refresh(FIRST_TOKEN, SECOND_TOKEN).is_ok());
-        if late.is_zero() {
-            assert!(world.refresh(SECOND_TOKEN, THIRD_TOKEN).is_ok());
-        }
-        world.pass(late);
-        assert_eq!(world.refresh(FIRST_TOKEN, UNUSED_TOKEN), Err(Rejection::TokenUsed));
-        let current = if late.is_zero() { THIRD_TOKEN } else { SECOND_TOKEN };
-        assert_eq!(world.refresh(current, UNUSED_TOKEN), Err(Rejection::SessionRevoked));
-        let events = world.events();
-        assert_eq!(events[events.len() - 2..], ["session.reuse_detected", "session.revoked"]);
+fn a_token_ends_the_session_once_its_successor_was_used() {
+    let mut world = World::new();
+    world.register(ALICE).expect("a session");
+    assert!(world.refresh(FIRST_TOKEN, SECOND_TOKEN).is_ok());
+    assert!(world.refresh(SECOND_TOKEN, THIRD_TOKEN).is_ok());
+    assert_eq!(world.refresh(FIRST_TOKEN, UNUSED_TOKEN), Err(Rejection::TokenUsed));
+    assert_eq!(world.refresh(THIRD_TOKEN, UNUSED_TOKEN), Err(Rejection::SessionRevoked));
+    let events = world.events();
+    assert_eq!(events[events.len() - 2..], ["session.reuse_detected", "session.revoked"]);
+}
+
+#[test]
+fn a_late_retry_replaces_the_unused_successor_which_then_ends_the_session() {
+    let mut world = World::new();
+    world.register(ALICE).expect("a session");
+    assert!(world.refresh(FIRST_TOKEN, SECOND_TOKEN).is_ok());
+    world.pass(Duration::from_millis(10_001));
+    // The grace period starts again with the new successor.
+    for successor in [THIRD_TOKEN, FOURTH_TOKEN] {
+        let salt = world.refresh(FIRST_TOKEN, successor).map(|refreshed| refreshed.salt);
+        assert_eq!(salt, Ok([THIRD_TOKEN; 32]));
     }
+    assert_eq!(world.refresh(SECOND_TOKEN, UNUSED_TOKEN), Err(Rejection::TokenUsed));
+    assert_eq!(world.refresh(THIRD_TOKEN, UNUSED_TOKEN), Err(Rejection::SessionRevoked));
 }
 
 #[test]
@@ -79,7 +88,7 @@ fn the_last_refresh_can_be_repeated_with_its_idempotency_key_at_any_time() {
     let own_key = Some(1);
     let other_key = Some(2);
     for (key, expected) in
-        [(own_key, Ok([SECOND_TOKEN; 32])), (other_key, Err(())), (None, Err(()))]
+        [(own_key, SECOND_TOKEN), (other_key, FOURTH_TOKEN), (None, FOURTH_TOKEN)]
     {
         let mut world = World::new();
         world.register(ALICE).expect("a session");
@@ -94,10 +103,7 @@ fn the_last_refresh_can_be_repeated_with_its_idempotency_key_at_any_time() {
             Err(Rejection::IdempotencyConflict)
         );
         world.pass(DAY);
-        assert_eq!(
-            refresh(&mut world, FIRST_TOKEN, FOURTH_TOKEN, key),
-            expected.map_err(|()| Rejection::TokenUsed)
-        );
+        assert_eq!(refresh(&mut world, FIRST_TOKEN, FOURTH_TOKEN, key), Ok([expected; 32]));
     }
 }
 

@@ -86,12 +86,12 @@ fn attempts_that_failed_under_a_wrong_time_lock_no_account_afterwards() {
 }
 
 #[test]
-fn a_refresh_token_that_was_used_under_a_wrong_time_ends_its_session_afterwards() {
+fn a_refresh_token_that_was_used_under_a_wrong_time_has_no_grace_period_afterwards() {
     let mut world = World::new();
     world.register(1).expect("a session");
     world.pass(DAY);
     assert!(world.refresh(1, 2).is_ok());
     world.now = START;
     world.set_time();
-    assert_eq!(world.refresh(1, 3), Err(Rejection::TokenUsed));
+    assert_eq!(world.refresh(1, 3).map(|refreshed| refreshed.salt), Ok([3; 32]));
 }
