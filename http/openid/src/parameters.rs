@@ -39,7 +39,7 @@ fn displayed(name: &str) -> String {
 pub struct Parameters(Vec<(String, String)>);
 
 impl Parameters {
-    /// Decodes a form. A repeated or too long parameter is an error.
+    /// Decodes a form. A too long parameter is an error, and so is a repeated one, except the same resource.
     pub fn parse(form: &[u8]) -> Result<Self, OAuthError> {
         let parameters = Self::parse_unbounded(form)?;
         parameters.iter().try_for_each(|(name, value)| check_length(name, value))?;
@@ -54,9 +54,12 @@ impl Parameters {
                 let description = format!("Send at most {MAX_PARAMETERS} parameters");
                 return Err(OAuthError::new(ErrorCode::InvalidRequest, description));
             }
-            if parameters.get(&name).is_some() {
-                // RFC 8707 allows several resources, and this provider does not.
+            if let Some(first) = parameters.get(&name) {
+                // RFC 8707 allows several resources, and this provider does not. Some clients repeat the same one.
                 let is_resource = name == "resource" || name == "audience";
+                if is_resource && same_identifier(first, &value) {
+                    continue;
+                }
                 let code =
                     if is_resource { ErrorCode::InvalidTarget } else { ErrorCode::InvalidRequest };
                 return Err(OAuthError::new(code, format!("Send {} only once", displayed(&name))));

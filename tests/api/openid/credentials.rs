@@ -58,6 +58,11 @@ async fn a_token_of_client_credentials_is_for_one_resource_and_ends_alone() {
     let request = async |field| client.post("token", &[CLIENT_CREDENTIALS, field]).await;
     request(("scope", "openid write")).await.expect_oauth_error(400, "invalid_scope");
     request(("resource", ISSUER)).await.expect_oauth_error(400, "invalid_target");
+    let with = async |other| {
+        client.post("token", &[CLIENT_CREDENTIALS, ("resource", API), ("resource", other)]).await
+    };
+    with(API).await.expect_http(200);
+    with(ISSUER).await.expect_oauth_error(400, "invalid_target");
     let first = request(("scope", "read write")).await;
     let second = request(("resource", API)).await;
     assert_eq!((first.member("scope"), &first.body["expires_in"]), ("read", &json!(300)));

@@ -67,7 +67,22 @@ export function loginName({ email, username }) {
   return email ?? username ?? '';
 }
 
-const BROWSERS = { Edg: 'Edge', OPR: 'Opera', Firefox: 'Firefox', Chrome: 'Chrome', Safari: 'Safari' };
+/** The first match counts, because most browsers also name Chrome or Safari. On iOS, they have other marks. */
+const BROWSERS = {
+  Edg: 'Edge',
+  OPR: 'Opera',
+  'OPT/': 'Opera',
+  OPiOS: 'Opera',
+  SamsungBrowser: 'Samsung Internet',
+  DuckDuckGo: 'DuckDuckGo',
+  'Ddg/': 'DuckDuckGo',
+  'GSA/': 'Google',
+  Firefox: 'Firefox',
+  FxiOS: 'Firefox',
+  CriOS: 'Chrome',
+  Chrome: 'Chrome',
+  Safari: 'Safari',
+};
 const SYSTEMS = { iPhone: 'iOS', iPad: 'iPadOS', Android: 'Android', Windows: 'Windows', Mac: 'macOS', Linux: 'Linux' };
 
 /** @param {string | null} userAgent */

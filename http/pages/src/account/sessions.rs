@@ -57,10 +57,21 @@ impl SessionRow {
 
 /// Returns the browser and the operating system from a `User-Agent`, if both are common.
 pub(super) fn device_name(user_agent: &str) -> Option<String> {
-    const BROWSERS: [(&str, &str); 6] = [
+    // The first match counts, because most browsers also name Chrome or Safari. On iOS, they have other marks.
+    const BROWSERS: [(&str, &str); 16] = [
         ("Edg/", "Edge"),
+        ("EdgA/", "Edge"),
+        ("EdgiOS/", "Edge"),
         ("OPR/", "Opera"),
+        ("OPT/", "Opera"),
+        ("OPiOS/", "Opera"),
+        ("SamsungBrowser/", "Samsung Internet"),
+        ("DuckDuckGo/", "DuckDuckGo"),
+        ("Ddg/", "DuckDuckGo"),
+        ("GSA/", "Google"),
         ("Firefox/", "Firefox"),
+        ("FxiOS/", "Firefox"),
+        ("CriOS/", "Chrome"),
         ("Chrome/", "Chrome"),
         ("Safari/", "Safari"),
         ("curl/", "curl"),
@@ -93,6 +104,18 @@ mod tests {
         let chrome = "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) \
                       Chrome/140.0.0.0 Safari/537.36";
         assert_eq!(device_name(chrome).as_deref(), Some("Chrome, Linux"));
+        for (mark, name) in [
+            ("CriOS/140.0.7339.122", "Chrome, iPhone"),
+            ("FxiOS/143.0", "Firefox, iPhone"),
+            ("Version/18.0 EdgiOS/140.0.3485.94", "Edge, iPhone"),
+            ("Version/18.5", "Safari, iPhone"),
+        ] {
+            let agent = format!(
+                "Mozilla/5.0 (iPhone; CPU iPhone OS 18_5 like Mac OS X) AppleWebKit/605.1.15 \
+                 (KHTML, like Gecko) {mark} Mobile/15E148 Safari/604.1"
+            );
+            assert_eq!(device_name(&agent).as_deref(), Some(name));
+        }
         assert_eq!(device_name("reqwest/0.13").as_deref(), Some("reqwest/0.13"));
         assert_eq!(device_name(""), None);
     }
