@@ -56,6 +56,8 @@ const SERVED: &[(&str, &str)] = &[
     ("GET", "/auth/oauth/providers"),
     ("GET", "/auth/oauth/{provider}"),
     ("POST", "/auth/oauth/{provider}/callback"),
+    ("POST", "/auth/oauth/{provider}/nonce"),
+    ("POST", "/auth/oauth/{provider}/id-token"),
     ("GET", "/organizations"),
     ("POST", "/organizations"),
     ("GET", "/organizations/{orgId}"),

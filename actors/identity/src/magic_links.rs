@@ -167,7 +167,7 @@ impl<'a> MagicLinks<'a> {
         challenge: Option<Challenge>,
     ) -> Result<PreparedCommand<FlowOutcome>, RequestError> {
         let code = self.tenant.new_secret(Purpose::Code);
-        let next = NextStep::IssueCode { code: code.hash(), challenge };
+        let next = NextStep::IssueCode { code: code.hash(), challenge, page_state: None };
         let redeem = self.redeem(context, token, next).await?;
         let url = Secret::given(&url.with_parameters([("code", code.expose())]));
         Ok(PreparedCommand::new(&redeem)?.with_secrets(url))

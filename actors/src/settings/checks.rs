@@ -1,7 +1,7 @@
 //! Validation of a tenant's settings.
 
 use janua_services::outbound::is_web_url;
-use janua_services::upstream::APPLE;
+use janua_services::upstream::{APPLE, has_id_tokens};
 use janua_state::frame::capability::registry;
 use janua_state::identity::users::AccountField;
 use janua_state::space::MAX_QUOTA;
@@ -18,6 +18,9 @@ const MAX_AUDIENCE_LENGTH: usize = 256;
 
 /// Maximum length of the added scopes of a provider, in bytes.
 const MAX_SCOPES_LENGTH: usize = 2048;
+
+/// Maximum number of the native client ids of a provider.
+const MAX_NATIVE_CLIENTS: usize = 20;
 
 const YEAR: u64 = 366 * 24 * 3600;
 
@@ -77,6 +80,7 @@ impl Settings {
             provider.check_key(name)?;
             provider.check_groups(name)?;
             provider.check_tokens(name)?;
+            provider.check_native_clients(name)?;
             if matches!(provider.registration, Some(Registration::Approval | Registration::Invite))
             {
                 let field = format!("settings.oauth.{name}.registration");
@@ -87,6 +91,7 @@ impl Settings {
                 return Err(RequestError::field(&field, "must be an https or http URL"));
             }
         }
+        self.webauthn.check_apps()?;
         check_link("settings.applicationUrl", &self.application_url)?;
         self.branding.check()
     }
@@ -111,6 +116,24 @@ impl UpstreamProvider {
 }
 
 impl UpstreamProvider {
+    fn check_native_clients(&self, name: &str) -> Result<(), RequestError> {
+        let ids = &self.native_client_ids;
+        let field = format!("settings.oauth.{name}.nativeClientIds");
+        if !ids.is_empty() && self.issuer.is_empty() && !has_id_tokens(name) {
+            return Err(RequestError::field(&field, "needs a provider that issues ID tokens"));
+        }
+        let is_allowed = |byte: u8| byte.is_ascii_graphic() && byte != b'*';
+        let is_id = |id: &String| {
+            (1..=MAX_AUDIENCE_LENGTH).contains(&id.len()) && id.bytes().all(is_allowed)
+        };
+        if ids.len() > MAX_NATIVE_CLIENTS || !ids.iter().all(is_id) {
+            let rule =
+                format!("must be at most {MAX_NATIVE_CLIENTS} client ids, without wildcards");
+            return Err(RequestError::field(&field, rule));
+        }
+        Ok(())
+    }
+
     fn check_tokens(&self, name: &str) -> Result<(), RequestError> {
         // All tenants share a user's consent to the client of the cluster.
         if self.store_tokens && self.client_id.is_empty() {

@@ -30,7 +30,7 @@ pub use self::mail::Mail;
 pub use self::policy::{BotProtection, MAX_TERMS_VERSION, RegistrationDomains};
 pub use self::secrets::{PROVIDER_SECRETS, decrypt_setting, decrypt_settings, encrypt_settings};
 pub use self::sections::Sections;
-pub use self::webauthn::Webauthn;
+pub use self::webauthn::{AndroidApp, Webauthn};
 use crate::error::{Detail, RequestError};
 
 /// Maximum size of a tenant's settings as JSON. Requests search their lists, and each change copies them.
@@ -209,6 +209,8 @@ pub struct UpstreamProvider {
     pub registration: Option<Registration>,
     /// Accepted audiences of ID tokens beside the client itself; `*` accepts all.
     pub trusted_audiences: Vec<String>,
+    /// Client ids of the mobile apps whose ID tokens sign users in.
+    pub native_client_ids: Vec<String>,
     /// True if an address without a verification status counts as verified.
     pub trust_email: bool,
     /// True if its logins meet the tenant's rule for second factors.
@@ -237,6 +239,7 @@ impl Default for UpstreamProvider {
             enabled: false,
             registration: None,
             trusted_audiences: Vec::new(),
+            native_client_ids: Vec::new(),
             trust_email: false,
             trust_mfa: false,
             require_nonce: true,
@@ -294,6 +297,7 @@ impl Default for Settings {
                 rp_id: "localhost".into(),
                 rp_name: "Janua".into(),
                 origins: vec!["http://localhost:3000".into()],
+                ..Webauthn::default()
             },
             oauth: BTreeMap::new(),
             sections: Sections::default(),

@@ -3,7 +3,9 @@
 //! Names and types are derived from `Settings`. This module adds the descriptions, and the
 //! constraints that a type does not express.
 
-use janua_actors::settings::{GroupMapping, PROVIDER_SECRETS, Settings, UpstreamProvider};
+use janua_actors::settings::{
+    AndroidApp, GroupMapping, PROVIDER_SECRETS, Settings, UpstreamProvider,
+};
 use janua_http::error::{Detail, Error};
 use janua_http::types::fields;
 use janua_services::upstream::APPLE;
@@ -127,6 +129,11 @@ fn example(at: &str) -> Option<&'static str> {
         "terms.version" => "2027-01",
         "webauthn.rpName" | "mail.brand" => "Acme",
         "oauth.*.clientId" | "oauth.*.trustedAudiences" => "0oa8f3k2m9XyZ1bQ75d7",
+        "oauth.*.nativeClientIds" | "webauthn.androidApps.packageName" => "com.example.app",
+        "webauthn.appleAppIds" => "A1B2C3D4E5.com.example.app",
+        "webauthn.androidApps.sha256Fingerprints" => {
+            "14:6D:E9:83:C5:73:06:50:D8:EE:B9:95:2F:34:FC:64:16:A0:83:42:E6:1D:BE:A8:8A:04:96:B2:3F:CF:44:E5"
+        }
         "oauth.*.teamId" | "oauth.*.keyId" => "A1B2C3D4E5",
         "oauth.*.issuer" => "https://login.acme.example",
         "oauth.*.scopes" => "calendar.read",
@@ -283,6 +290,10 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
     ("oauth.*.issuer", "Issuer URL for OpenID Connect discovery. A built-in provider needs none."),
     ("oauth.*.keyId", "Only for `apple`: id of `privateKey`."),
     (
+        "oauth.*.nativeClientIds",
+        "Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.",
+    ),
+    (
         "oauth.*.privateKey",
         "Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.",
     ),
@@ -406,6 +417,16 @@ const DESCRIPTIONS: &[(&str, &str)] = &[
          false by default.",
     ),
     ("webauthn", "Configuration of passkeys."),
+    ("webauthn.androidApps", "Your Android apps that may use passkeys."),
+    ("webauthn.androidApps.packageName", "Application id of the app."),
+    (
+        "webauthn.androidApps.sha256Fingerprints",
+        "SHA-256 fingerprints of its signing certificates.",
+    ),
+    (
+        "webauthn.appleAppIds",
+        "Your Apple apps that may use passkeys, each as team id and bundle id.",
+    ),
     ("webauthn.origins", "Origins of the pages that may use passkeys."),
     (
         "webauthn.rpId",
@@ -456,6 +477,16 @@ struct Shape {
 }
 
 impl Shape {
+    /// Returns the schema of a list of objects. A patch replaces the whole list, so each entry is complete.
+    fn list(self, at: &str, entry: &impl serde::Serialize) -> Schema {
+        let entry = Self { is_patch: false }.object(at, &fields(entry));
+        ArrayBuilder::new()
+            .schema_type(self.kind(Type::Array))
+            .items(RefOr::T(entry))
+            .build()
+            .into()
+    }
+
     fn of(self, at: &str, value: &Value) -> Schema {
         match value {
             Value::Object(_) if at == "oauth" => {
@@ -464,12 +495,10 @@ impl Shape {
                 providers.additional_properties(Some(provider)).build().into()
             }
             Value::Array(_) if at == "oauth.*.groupMapping" => {
-                let entry = Self { is_patch: false }.object(at, &fields(&GroupMapping::default()));
-                ArrayBuilder::new()
-                    .schema_type(self.kind(Type::Array))
-                    .items(RefOr::T(entry))
-                    .build()
-                    .into()
+                self.list(at, &GroupMapping::default())
+            }
+            Value::Array(_) if at == "webauthn.androidApps" => {
+                self.list(at, &AndroidApp::default())
             }
             Value::Array(_) if at == "tokens.claims" => {
                 let claims = ArrayBuilder::new().items(Ref::from_schema_name("CustomClaim"));

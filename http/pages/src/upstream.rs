@@ -247,8 +247,14 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
         let context = page.login_context(&call);
         let code = Secret::given(&code);
         let proof = Proof::Verifier(Challenge::of(&page.verifier()));
-        let redeemed =
-            UpstreamLogins::of(&page.owner).redeem(&context, &code, proof, session.as_ref(), None);
+        let redeemed = UpstreamLogins::of(&page.owner).redeem(
+            &context,
+            &code,
+            proof,
+            session.as_ref(),
+            None,
+            None,
+        );
         return match redeemed.await {
             Ok(ProviderLogin::LoggedIn { login_result, .. }) => {
                 page.frame.flow.provider = None;

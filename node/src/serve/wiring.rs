@@ -96,6 +96,7 @@ pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> 
             rp_id: config.relying_party_id(),
             rp_name: config.webauthn.rp_name.clone(),
             origins: config.passkey_origins(),
+            ..Webauthn::default()
         },
         mail: Mail { from: config.sender(), ..Mail::default() },
         ..Settings::default()
@@ -209,7 +210,12 @@ fn console(config: &Config) -> ConsoleOptions {
     let rp_id = url.domain();
     ConsoleOptions {
         base_url: url.as_str().into(),
-        webauthn: Webauthn { origins: vec![url.origin_at(&rp_id)], rp_id, rp_name: "Janua".into() },
+        webauthn: Webauthn {
+            origins: vec![url.origin_at(&rp_id)],
+            rp_id,
+            rp_name: "Janua".into(),
+            ..Webauthn::default()
+        },
         session_ttl: config.console.session_ttl.0,
         idle_timeout: config.console.idle_timeout.0,
         fresh_for: config.console.fresh.0,

@@ -15,6 +15,8 @@ from janua._sync.resource import List, Resource
 
 # Endpoints for browsers, and endpoints that do the same as another one.
 WITHOUT_METHOD = {
+    "GET /.well-known/apple-app-site-association",
+    "GET /.well-known/assetlinks.json",
     "GET /admin/me",
     "GET /admin/me/passkeys",
     "GET /admin/me/sessions",

@@ -11,6 +11,10 @@ const WITHOUT_METHOD = {
   'only the console has the cookie of an administrator': [/ \/admin\/me\b/],
   'only browsers post the response of a SAML identity provider': ['POST /auth/saml/{tenantId}/{connectionId}/acs'],
   'only browsers load the interactive documentation': [/^GET \/docs\b/],
+  'only phones load the files that name the apps': [
+    'GET /.well-known/apple-app-site-association',
+    'GET /.well-known/assetlinks.json',
+  ],
   'only browsers load an uploaded image': [
     'GET /tenants/{tenantId}/logos/{scheme}',
     'GET /tenants/{tenantId}/pictures/{pictureId}',

@@ -1,5 +1,6 @@
 //! Passkeys with a software authenticator that shares no code with the server.
 
+mod apps;
 mod attacks;
 
 use janua_tests::node::answer;

@@ -1,6 +1,7 @@
 //! The documented OAuth flows.
 
 use janua_tests::browser::{location, parameter};
+use janua_tests::issuer::Signature;
 use janua_tests::oidc_provider::OidcProvider;
 use janua_tests::response::has_exactly;
 use janua_tests::{Browser, Node, Session};
@@ -235,4 +236,47 @@ async fn a_callback_without_a_valid_flow_shows_an_error_page() {
     );
     assert!(!response.text.contains("nonsense"), "{}", response.text);
     node.api.get(path).await.expect_error(401, "invalid_token");
+}
+
+#[tokio::test]
+async fn a_page_may_post_the_code_and_the_state_that_it_receives_to_the_callback() {
+    let (node, issuer) = scene().await;
+    let mut browser = Browser::new(&node.api);
+    let back = issuer.approve(&start_login(&mut browser).await, &alice());
+    let page = location(&browser.asks(back.as_str()).await);
+    let code = parameter(&page, "code");
+    // The page of a victim sends the `state` of its own login with an attacker's code.
+    for (provider, state) in
+        [("acme", json!("victim")), ("acme", json!(null)), ("google", json!("page-state"))]
+    {
+        let path = format!("/auth/oauth/{provider}/callback");
+        let refused = node.api.post(&path, json!({ "code": code, "state": state })).await;
+        refused.expect_error(401, "invalid_token");
+    }
+    let login = post_form(&node, &page).await.expect_ok(200);
+    assert_eq!((&login.data()["isNewUser"], login.header("set-cookie")), (&json!(true), ""));
+    Session::of(&node.api, login.data()).expect_active().await;
+    post_form(&node, &page).await.expect_error(401, "token_used");
+
+    let without_state = json!({ "code": issuer.login_code(&node.api, "acme", &alice()).await });
+    node.api.post("/auth/oauth/acme/callback", without_state).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_missing_name_comes_from_userinfo_or_from_the_full_name() {
+    let (node, issuer) = scene().await;
+    issuer.sign(Signature::Own, |claims| {
+        claims["name"] = "Lovelace, Ada".into();
+        claims["given_name"].take();
+        claims["family_name"].take();
+    });
+    for (is_down, first, last) in [(false, "Alice", "Liddell"), (true, "Ada", "Lovelace")] {
+        issuer.set_userinfo_down(is_down);
+        let person = json!({ "sub": first, "email": format!("{first}@example.com") });
+        let login = sign_in(&node, &issuer, &super::changed(&alice(), person)).await.expect_ok(200);
+        assert_eq!(
+            [login.text_of("user.firstName"), login.text_of("user.lastName")],
+            [first, last]
+        );
+    }
 }

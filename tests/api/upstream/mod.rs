@@ -9,6 +9,7 @@ mod github;
 mod groups;
 mod links;
 mod microsoft;
+mod native;
 mod passkeys;
 mod stored_tokens;
 mod tampering;

@@ -42,7 +42,14 @@ settings~:
   passwords~: {minLength~: {min: 8, max: 20}, minScore~: {min: 0, max: 4}, breachCheck~: BOOLEAN, reset~: BOOLEAN}
   account~: {editable~: {oneOf: [[], [name, email]]}, deletion~: BOOLEAN}
   lockout~: {attempts~: {min: 0, max: 9}, window~: *ttl, duration~: *ttl}
-  webauthn~: {rpId: example.com, rpName~: Shop %, origins: [https://app%.example.com]}
+  webauthn~:
+    rpId: example.com
+    rpName~: Shop %
+    origins: [https://app%.example.com]
+    appleAppIds~: [A1B2C3D4E5.com.example.app%]
+    androidApps~:
+      - packageName: com.example.app%
+        sha256Fingerprints: ["AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB:AB"]
   oauth~:
     google~: {clientId: id-%, clientSecret: S3CRET-%, enabled~: BOOLEAN}
     apple~: {clientId: id-%, teamId: TEAM%, keyId: KEY%}
@@ -51,6 +58,7 @@ settings~:
       clientSecret: S3CRET-%
       issuer: https://8.8.8.8/%
       trustedAudiences~: [app-%]
+      nativeClientIds~: [com.example.app%]
       trustEmail~: BOOLEAN
       registration~: {oneOf: [open, closed]}
       trustMfa~: BOOLEAN

@@ -185,7 +185,7 @@ def spring_boot(site):
 
 def mobile_app(site):
     register_api(site)
-    register, refresh, revoke = site.guide("mobile-app")
+    register, refresh, revoke, allow_app, nonce, log_in, name_apps, _ = site.guide("mobile-app")
     shell(register)
     scope = "openid profile email offline_access orders:read"
     tokens = Browser(MEMBER).tokens(site.issuer, "mobile", "com.example.app:/callback", scope, needs_consent=True)
@@ -193,6 +193,12 @@ def mobile_app(site):
     tokens = json.loads(shell(f"REFRESH_TOKEN={tokens['refresh_token']}\n{refresh}"))
     assert AUDIENCE in decode(tokens["access_token"], 1)["aud"]
     assert "invalid_grant" in shell(f"REFRESH_TOKEN={tokens['refresh_token']}\n{revoke}{refresh.strip()} || true")
+    shell(allow_app)
+    assert json.loads(shell(nonce))["data"]["nonce"]
+    assert "invalid_credentials" in shell(f"ID_TOKEN=forged NONCE=invented\n{log_in.strip()} || true")
+    shell(name_apps)
+    assert "com.example.app" in shell(f"curl --fail {site.url}/.well-known/assetlinks.json")
+    site.api("PATCH", "/tenant", {"settings": {"oauth": {"apple": None}}})
 
 
 @contextmanager

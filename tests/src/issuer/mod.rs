@@ -94,6 +94,7 @@ struct IssuerState {
 pub struct Issuer {
     server: Server,
     state: Arc<Mutex<IssuerState>>,
+    keys: Arc<Keys>,
 }
 
 struct Keys {
@@ -116,11 +117,12 @@ impl Issuer {
     pub async fn start() -> Self {
         let state = Arc::new(Mutex::new(IssuerState::default()));
         let key = || KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
-        let keys = Keys { first: key(), second: key(), other: key() };
+        let keys = Arc::new(Keys { first: key(), second: key(), other: key() });
+        let kept_keys = keys.clone();
         let kept = state.clone();
         let server = Server::start(move |base, request| {
             let state = || kept.lock().expect("no holder panics");
-            let response = answer(base, &request, &mut state(), &keys);
+            let response = answer(base, &request, &mut state(), &kept_keys);
             let delay =
                 state().delay.filter(|_| request.body.contains("grant_type=authorization_code"));
             delay.inspect(|delay| tokio::task::block_in_place(|| std::thread::sleep(*delay)));
@@ -130,7 +132,7 @@ impl Issuer {
             }
             response
         });
-        Self { server: server.await, state }
+        Self { server: server.await, state, keys }
     }
 
     /// Returns the base URL.
@@ -164,6 +166,17 @@ impl Issuer {
         let mut state = self.state();
         state.signature = signature;
         state.change_claims = Some(Arc::new(change_claims));
+    }
+
+    /// Returns an ID token as a phone's dialog gives it to an app. The changes of [`Self::sign`] apply.
+    pub fn id_token(&self, nonce: &str, claims: &Value) -> String {
+        let grant = Grant {
+            challenge: String::new(),
+            nonce: nonce.into(),
+            redirect_uri: String::new(),
+            claims: claims.clone(),
+        };
+        id_token(self.base(), &grant, &self.state(), &self.keys)
     }
 
     /// Sets the response to a refresh. Its fields also replace those of the response to a code.

@@ -97,7 +97,7 @@ impl RelyingParty {
             .map_err(internal_error)?
             .rp_name(&settings.rp_name)
             .timeout(TIMEOUT);
-        for origin in others {
+        for origin in others.iter().chain(&settings.app_origins()) {
             party = party.append_allowed_origin(origin);
         }
         party.build().map(Self).map_err(internal_error)
@@ -282,7 +282,7 @@ mod tests {
 
     fn settings(id: &str, origins: &[&str]) -> Webauthn {
         let origins = origins.iter().map(|origin| (*origin).into()).collect();
-        Webauthn { rp_id: id.into(), rp_name: "Test".into(), origins }
+        Webauthn { rp_id: id.into(), rp_name: "Test".into(), origins, ..Webauthn::default() }
     }
 
     #[test]

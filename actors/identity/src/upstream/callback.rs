@@ -13,7 +13,8 @@ use janua_actors::request::context::{Context, DeviceInfo, HostedLogin};
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::redirect::ReturnUrl;
 use janua_base::pkce::Proof;
-use janua_base::secret::{self, Secret};
+use janua_base::secret::{self, Secret, SecretHash};
+use janua_base::upstream_account::Account;
 use janua_services::upstream::Provider;
 use janua_state::features::upstream::{
     Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose, Release,
@@ -38,11 +39,19 @@ pub struct CallbackParams {
     pub name: PostedName,
 }
 
-/// Name that Apple sends through the browser. It has no signature, and only fills a new account.
+/// Name that Apple sends through the browser or an app. It has no signature, and only fills a new account.
 #[derive(Debug, Clone, Default)]
 pub struct PostedName {
     pub first: Option<String>,
     pub last: Option<String>,
+}
+
+impl PostedName {
+    /// Adds the parts of the name that the provider has not signed.
+    pub(super) fn fill(&self, account: &mut Account) {
+        account.first_name = account.first_name.take().or_else(|| self.first.clone());
+        account.last_name = account.last_name.take().or_else(|| self.last.clone());
+    }
 }
 
 /// Response that a provider sends through the browser.
@@ -223,11 +232,11 @@ impl UpstreamLogins<'_> {
             let code = self.tenant.new_secret(secret::Purpose::Code);
             let prepared = match claimed.flow.purpose {
                 Purpose::LogIn => {
-                    account.first_name = account.first_name.or_else(|| name.first.clone());
-                    account.last_name = account.last_name.or_else(|| name.last.clone());
+                    name.fill(&mut account);
+                    let page_state = claimed.flow.page_state.as_deref().map(SecretHash::of);
                     let secrets = self.secrets(claimed.state, &claimed.flow).await?;
                     let challenge = FlowSecrets::of(secrets.expose())?.challenge;
-                    let next = NextStep::IssueCode { code: code.hash(), challenge };
+                    let next = NextStep::IssueCode { code: code.hash(), challenge, page_state };
                     self.prepare_login(account, tokens, next).await?
                 }
                 Purpose::Link { user, session, cookie } if known => {

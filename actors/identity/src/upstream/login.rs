@@ -7,11 +7,11 @@ use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Registration;
 use janua_base::ids::UserId;
 use janua_base::pkce::Proof;
-use janua_base::secret::Secret;
+use janua_base::secret::{Secret, SecretHash};
 use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{
-    CompleteLink, CompleteProviderLogin, FlowOutcome, LinkedIdentity, NextStep, PendingLink,
-    RedeemCode,
+    CompleteLink, CompleteProviderLogin, FlowOutcome, LinkedIdentity, LoginCode, NextStep,
+    PendingLink, RedeemCode,
 };
 use janua_state::frame::command::Rejection;
 use janua_state::frame::one_time_token::OneTimeToken;
@@ -42,6 +42,31 @@ pub enum ProviderLogin {
     },
 }
 
+/// The provider and the `state` that a page names with a code.
+#[derive(Debug, Clone, Copy)]
+pub struct CodeSource<'a> {
+    pub provider: &'a str,
+    /// `state` that the page has sent at the start.
+    pub page_state: Option<&'a str>,
+}
+
+impl CodeSource<'_> {
+    /// True if the code is the result of a flow with these values.
+    ///
+    /// Invariant: a page that sends the `state` of its own start redeems no code of another flow. Otherwise an attacker
+    /// could sign the page's visitor in to the attacker's account (login CSRF).
+    fn has_issued(self, token: &OneTimeToken) -> Result<bool, RequestError> {
+        if let Some(link) = token.payload::<PendingLink>()? {
+            // Its session already binds a link.
+            return Ok(link.account.provider == self.provider);
+        }
+        Ok(token.payload::<LoginCode>()?.is_some_and(|code| {
+            code.login.provider.as_deref() == Some(self.provider)
+                && code.page_state == self.page_state.map(SecretHash::of)
+        }))
+    }
+}
+
 impl UpstreamLogins<'_> {
     /// Exchanges a code for a login, if the client presents the proof. A code for a link is valid
     /// only in the session that requested the link. `key` is the secret key of the request, if it has one.
@@ -55,12 +80,18 @@ impl UpstreamLogins<'_> {
         proof: Proof,
         caller: Option<&SessionCaller>,
         key: Option<&ApiKey>,
+        source: Option<CodeSource<'_>>,
     ) -> Result<ProviderLogin, RequestError> {
         let redeemed = self.tenant.propose_with(context, async {
             let records = self.tenant.read().await?;
             let token = self.tenant.view(&records).get::<OneTimeToken>(code.hash())?;
             // An unknown code causes no log entry.
             let token = token.ok_or(Rejection::InvalidToken)?;
+            if let Some(source) = source
+                && !source.has_issued(&token)?
+            {
+                return Err(Rejection::InvalidToken.into());
+            }
             let application = token.payload::<SessionTransfer>()?.and_then(|it| it.application());
             if key.is_some_and(|key| key.application != application) {
                 return Err(Rejection::InvalidToken.into());

@@ -7,6 +7,7 @@ mod account;
 mod callback;
 mod identities;
 mod login;
+mod native;
 mod provider;
 mod start;
 mod tokens;
@@ -25,7 +26,8 @@ use janua_services::upstream::{
 };
 use janua_state::frame::command::Rejection;
 use janua_state::identity::login_policy::LoginMethod;
-pub use login::ProviderLogin;
+pub use login::{CodeSource, ProviderLogin};
+pub use native::NativeLogin;
 pub use provider::FlowProvider;
 pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, MAX_HINT_LENGTH, SETUP_PAGE, StartedFlow};
 
@@ -165,10 +167,10 @@ impl<'a> UpstreamLogins<'a> {
         new: &Settings,
     ) -> Result<Vec<(String, bool)>, RequestError> {
         let exists = |settings: &Settings, name: &str| -> Result<bool, RequestError> {
-            let own =
-                settings.oauth.get(name).map(|own| tenant_provider(cached, own)).transpose()?;
-            Ok(Provider::find(name, self.tenant.node().upstream.configured.get(name), own.as_ref())
-                .is_some())
+            let own = settings.oauth.get(name);
+            let found = self.merged_provider(cached, name, own)?;
+            Ok(found.is_some()
+                || own.is_some_and(|own| own.enabled && !own.native_client_ids.is_empty()))
         };
         let mut switched = Vec::new();
         for name in BTreeSet::from_iter(cached.settings.oauth.keys().chain(new.oauth.keys())) {
@@ -183,7 +185,17 @@ impl<'a> UpstreamLogins<'a> {
     /// Finds a provider of the cluster or the tenant.
     async fn find_provider(self, name: &str) -> Result<Option<Provider>, RequestError> {
         let cached = self.tenant.cached().await?;
-        let own = cached.settings.oauth.get(name).map(|own| tenant_provider(&cached, own));
+        self.merged_provider(&cached, name, cached.settings.oauth.get(name))
+    }
+
+    /// Combines a tenant's settings for a provider with those of the cluster.
+    fn merged_provider(
+        self,
+        cached: &CachedTenant,
+        name: &str,
+        own: Option<&UpstreamProvider>,
+    ) -> Result<Option<Provider>, RequestError> {
+        let own = own.map(|own| tenant_provider(cached, own));
         let configured = self.tenant.node().upstream.configured.get(name);
         Ok(Provider::find(name, configured, own.transpose()?.as_ref()))
     }

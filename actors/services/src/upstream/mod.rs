@@ -39,7 +39,8 @@ use self::groups::GROUPS;
 pub use self::groups::MappedGroups;
 use self::provider::Kind;
 pub use self::provider::{
-    DeploymentProvider, KNOWN, Provider, TenantProvider, TokenPolicy, is_built_in, name_of,
+    DeploymentProvider, KNOWN, Provider, TenantProvider, TokenPolicy, has_id_tokens, is_built_in,
+    name_of,
 };
 use crate::clock::SharedClock;
 use crate::outbound::{Outbound, OutboundError, Request, Response};
@@ -50,6 +51,14 @@ const CONVERSATION: Duration = Duration::from_secs(10);
 
 /// Timeout of [`UpstreamClient::is_down`]. It may follow a [`CONVERSATION`] within one incoming request.
 const PROBE: Duration = Duration::from_secs(3);
+
+/// Hosts of the `picture` that Microsoft Entra ID sends. They require an access token, so no page can show it.
+const MICROSOFT_GRAPH_HOSTS: [&str; 4] = [
+    "graph.microsoft.com",
+    "graph.microsoft.us",
+    "dod-graph.microsoft.us",
+    "microsoftgraph.chinacloudapi.cn",
+];
 
 /// Client for all providers of a node.
 pub struct UpstreamClient {
@@ -89,6 +98,15 @@ pub struct CodeExchange<'a> {
     pub verifier: &'a str,
     /// The demand for a new login, if the authorization request had one.
     pub demand: Option<LoginDemand>,
+}
+
+/// The ID token that a mobile app has sent, and the values that it must match.
+pub struct NativeToken<'a> {
+    pub text: &'a str,
+    /// The nonce of the login. The token has it, or its SHA-256 in hexadecimal.
+    pub nonce: &'a str,
+    /// The accepted values of `aud` and `azp`.
+    pub client_ids: &'a [String],
 }
 
 /// A demand for a new login at a provider, with the time at which it was sent.
@@ -206,6 +224,16 @@ impl UpstreamClient {
                 self.converse(payer, oidc::account(self, payer.tenant, provider, callback)).boxed()
             }
         }
+    }
+
+    /// Verifies the ID token of a mobile app, and returns the user's account.
+    pub fn native_account<'a>(
+        &'a self,
+        payer: Payer,
+        provider: &'a Provider,
+        token: NativeToken<'a>,
+    ) -> BoxFuture<'a, Result<Account, UpstreamError>> {
+        self.converse(payer, oidc::native_account(self, payer.tenant, provider, token)).boxed()
     }
 
     /// Exchanges a refresh token for new tokens. Returns `None` if the provider has ended the grant.
@@ -329,7 +357,8 @@ pub fn name(text: Option<&str>) -> Option<String> {
 /// Validates the URL of a picture for a profile.
 fn picture(text: Option<&str>) -> Option<String> {
     let url = Url::parse(text?).ok().filter(|url| url.scheme() == "https" && url.has_host())?;
-    (url.as_str().len() <= 2048).then(|| url.into())
+    let needs_token = url.host_str().is_some_and(|host| MICROSOFT_GRAPH_HOSTS.contains(&host));
+    (!needs_token && url.as_str().len() <= 2048).then(|| url.into())
 }
 
 /// Validates a subject (OpenID Connect Core §2).

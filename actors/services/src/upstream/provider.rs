@@ -302,6 +302,11 @@ pub fn is_built_in(name: &str) -> bool {
     presets::NAMES.iter().any(|(known, _)| *known == name)
 }
 
+/// False for the built-in providers that use OAuth 2.0 without OpenID Connect.
+pub fn has_id_tokens(name: &str) -> bool {
+    !matches!(Kind::of(name, None, None), Some(Kind::GitHub { .. } | Kind::OAuth { .. }))
+}
+
 /// Returns the display name of a provider.
 pub fn name_of(provider: &str) -> String {
     match presets::NAMES.iter().find(|(known, _)| *known == provider) {

@@ -1,6 +1,7 @@
 //! Tenants: public signing keys for everyone, settings for the operator. The module `current` has the endpoints for a
 //! tenant's own servers and administrators.
 
+mod apps;
 mod backup;
 mod current;
 mod domains;
@@ -53,7 +54,7 @@ use super::tenant_settings;
 /// OpenAPI tag of the public keys.
 const TAG: Tag = Tag {
     name: "keys",
-    description: "Public keys of access tokens",
+    description: "Public keys of access tokens, and the files that name your mobile apps",
     segments: &["tenants", ".well-known"],
 };
 
@@ -61,6 +62,7 @@ const TAG: Tag = Tag {
 pub fn capability() -> Capability {
     let endpoints = endpoints()
         .into_iter()
+        .chain(apps::endpoints())
         .chain(lifecycle::endpoints())
         .chain(backup::endpoints())
         .chain([export::endpoint(), imported_users::endpoint()]);

@@ -3,7 +3,7 @@
 
 use garde::Validate;
 use janua_actors::request::pkce;
-use janua_base::secret::Purpose;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
@@ -12,7 +12,7 @@ use janua_http::limits::visitors::CountedFor;
 use janua_http::request::input::Json;
 use janua_http::response::output::Data;
 use janua_http::types::fields::{FieldValue, Token};
-use janua_identity::upstream::UpstreamLogins;
+use janua_identity::upstream::{CodeSource, ProviderLogin, UpstreamLogins};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -75,18 +75,24 @@ async fn exchange(
     Json(body): Json<ExchangeRequest>,
 ) -> Result<Data<ExchangedLogIn>, Error> {
     let code = body.code.value()?;
-    let tenant = call.tenant_of(&code, Purpose::Code).await?;
-    let caller = call.optional_session().await?;
-    let proof = pkce::proof(body.code_verifier.as_deref());
-    let key = call.caller.api_key.as_ref().filter(|key| key.is_secret()).map(|it| &*it.key);
-    let login = UpstreamLogins::of(&tenant)
-        .redeem(
-            &call.login_context(body.device_token.as_deref()),
-            &code,
-            proof,
-            caller.as_ref(),
-            key,
-        )
-        .await?;
+    let device_token = body.device_token.as_deref();
+    let login = redeem(&call, &code, body.code_verifier.as_deref(), device_token, None).await?;
     Ok(Data(login.into()))
+}
+
+/// Exchanges a code for its login or link.
+pub(super) async fn redeem(
+    call: &Call,
+    code: &Secret,
+    verifier: Option<&str>,
+    device_token: Option<&str>,
+    source: Option<CodeSource<'_>>,
+) -> Result<ProviderLogin, Error> {
+    let tenant = call.tenant_of(code, Purpose::Code).await?;
+    let caller = call.optional_session().await?;
+    let proof = pkce::proof(verifier);
+    let key = call.caller.api_key.as_ref().filter(|key| key.is_secret()).map(|it| &*it.key);
+    let context = call.login_context(device_token);
+    let logins = UpstreamLogins::of(&tenant);
+    Ok(logins.redeem(&context, code, proof, caller.as_ref(), key, source).await?)
 }

@@ -1,10 +1,11 @@
 //! Login through identity providers: the authorization request and the callback.
 //!
-//! Identities and the exchange of single-use codes have files of their own.
+//! Identities, native login and the exchange of single-use codes have files of their own.
 
 pub(crate) mod answers;
 mod exchange;
 pub(crate) mod identities;
+mod native;
 mod posted;
 
 use garde::Validate;
@@ -23,8 +24,8 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Data, DataOrRedirect, Output, Redirect, Response, WithCookies};
 use janua_http::types::fields::{self, FieldValue, Token};
 use janua_identity::upstream::{
-    CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome, PostedName,
-    ProviderResponse, StartedFlow, UpstreamLogins,
+    CallbackParams, CallbackRedirect, CodeSource, FLOW_SECONDS, FlowOwner, FlowParams, Outcome,
+    PostedName, ProviderResponse, StartedFlow, UpstreamLogins,
 };
 use janua_state::frame::command::Rejection;
 use serde::{Deserialize, Serialize};
@@ -84,6 +85,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::TokenUsed]),
     ];
     endpoints.extend(exchange::endpoints());
+    endpoints.extend(native::endpoints());
     endpoints.extend(identities::endpoints());
     endpoints
 }
@@ -127,16 +129,17 @@ pub struct StartQuery {
     tenant_id: Option<String>,
 }
 
-/// Authorization response that the provider sent to the page.
+/// Authorization response that the page has received.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[schema(examples(json!({ "code": "SplxlOBeZQQYbYS6WxSbIA", "state": "state_1_…" })))]
 pub struct CallbackRequest {
-    /// Authorization code that the provider has sent to your page.
+    /// The parameter `code` that your page has received, from Janua or directly from the provider.
     #[garde(dive)]
     code: Token,
-    /// The parameter `state` that the provider has sent with the code.
-    #[garde(dive)]
-    state: Token,
+    /// The parameter `state` that your page has received with the code. Required if there was one.
+    #[garde(skip)]
+    #[schema(example = "af0ifjsldkj")]
+    state: Option<String>,
     /// Issuer identifier, if the provider sends one (RFC 9207).
     #[garde(skip)]
     #[schema(example = "https://accounts.google.com")]
@@ -278,9 +281,19 @@ async fn end(
             return Ok(DataOrRedirect::Redirect(Redirect { location, cookies }));
         }
     };
+    let code: Secret = body.code.value()?;
+    let state = body.state.as_deref().filter(|state| !state.is_empty());
+    // The provider has redirected to this server, which has given the page a code of its own.
+    if code.tenant(Purpose::Code).is_some() {
+        let source = CodeSource { provider: &provider, page_state: state };
+        let verifier = body.code_verifier.as_deref();
+        let login =
+            exchange::redeem(&call, &code, verifier, body.device_token.as_deref(), Some(source));
+        return Ok(DataOrRedirect::Data(Box::new(Box::pin(login).await?.into())));
+    }
     let returned = CallbackParams {
-        state: body.state.value()?,
-        response: ProviderResponse::Code(body.code.value()?),
+        state: Secret::given(state.ok_or_else(|| Error::invalid(vec![Detail::missing("state")]))?),
+        response: ProviderResponse::Code(code),
         issuer: body.iss,
         name: PostedName::default(),
     };

@@ -1334,6 +1334,15 @@ class MetricsPoint(Model):
     """Number of requests that the node has received from clients."""
 
 
+class NativeNonce(Model):
+    """The nonce of one native login."""
+
+    expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    """Time at which the nonce expires, after ten minutes."""
+    nonce: str
+    """Value to pass to the provider's dialog, unchanged or as its SHA-256 in hexadecimal."""
+
+
 class NewScimToken(Model):
     """A new SCIM token."""
 
@@ -2162,6 +2171,8 @@ class Oauth(Model):
     """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
     key_id: str = Field(..., alias="keyId")
     """Only for `apple`: id of `privateKey`."""
+    native_client_ids: list[str] = Field(..., alias="nativeClientIds")
+    """Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login."""
     registration: Literal["open", "closed"] | str | None = Field(...)
     """Rule for new accounts through the provider; `null` for the tenant's."""
     require_nonce: bool = Field(..., alias="requireNonce")
@@ -2268,9 +2279,20 @@ class Usernames(Model):
     """True if your backend, imports and LDAP may create accounts without an email address; false by default."""
 
 
+class AndroidApp(Model):
+    package_name: str = Field(..., alias="packageName")
+    """Application id of the app."""
+    sha256_fingerprints: list[str] = Field(..., alias="sha256Fingerprints")
+    """SHA-256 fingerprints of its signing certificates."""
+
+
 class Webauthn(Model):
     """Configuration of passkeys."""
 
+    android_apps: list[AndroidApp] = Field(..., alias="androidApps")
+    """Your Android apps that may use passkeys."""
+    apple_app_ids: list[str] = Field(..., alias="appleAppIds")
+    """Your Apple apps that may use passkeys, each as team id and bundle id."""
     origins: list[str]
     """Origins of the pages that may use passkeys."""
     rp_id: str = Field(..., alias="rpId")

@@ -154,10 +154,10 @@ class BeginRestoreRequest(TypedDict):
 
 
 class CallbackRequest(TypedDict):
-    """Authorization response that the provider sent to the page."""
+    """Authorization response that the page has received."""
 
     code: str
-    """Authorization code that the provider has sent to your page."""
+    """The parameter `code` that your page has received, from Janua or directly from the provider."""
     code_verifier: NotRequired[str | None]
     """
     PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
@@ -167,8 +167,8 @@ class CallbackRequest(TypedDict):
     """The `deviceToken` of an earlier login on this device. An invalid token is ignored."""
     iss: NotRequired[str | None]
     """Issuer identifier, if the provider sends one (RFC 9207)."""
-    state: str
-    """The parameter `state` that the provider has sent with the code."""
+    state: NotRequired[str | None]
+    """The parameter `state` that your page has received with the code. Required if there was one."""
 
 
 class ChangeClusterRequest(TypedDict):
@@ -359,7 +359,7 @@ class ConfirmPhoneRequest(TypedDict):
     """Request to verify a phone number with the code from the message."""
 
     code: str
-    """Six-digit code from the text message. It is valid for ten minutes."""
+    """Six-digit code from the text message, in the digits of any script. It is valid for ten minutes."""
 
 
 class ConnectionRequest(TypedDict):
@@ -905,6 +905,21 @@ class GrantResourceRequest(TypedDict):
     """Permissions of the member for this resource. They replace the previous ones."""
 
 
+class IdTokenRequest(TypedDict):
+    """Request to log in with an ID token."""
+
+    device_token: NotRequired[str | None]
+    """The `deviceToken` of an earlier login on this device. An invalid token is ignored."""
+    first_name: NotRequired[str | None]
+    """Given name for a new account, if the token has none. Apple gives it only to the app."""
+    id_token: str
+    """ID token from the provider's dialog."""
+    last_name: NotRequired[str | None]
+    """Family name for a new account, if the token has none."""
+    nonce: str
+    """The nonce as Janua has returned it, also if the token has its hash."""
+
+
 class ImpersonationRequest(TypedDict):
     """Request to impersonate a user."""
 
@@ -1064,8 +1079,6 @@ class LogInRequest(TypedDict):
 class LogOutRequest(TypedDict):
     """Request to log out. Without a refresh token, the session of the access token ends."""
 
-    refresh_key: NotRequired[str | None]
-    """The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh."""
     refresh_token: NotRequired[str | None]
     """Refresh token of the session to end. Without it, the session of the access token ends."""
 
@@ -1168,7 +1181,7 @@ class RefreshTokenRequest(TypedDict):
     """Request with a refresh token."""
 
     refresh_token: str
-    """Latest refresh token of the session. It works once; the response has the next one."""
+    """Latest refresh token of the session. The response has the next one. It works until that one is used."""
 
 
 class RegisterRequest(TypedDict):
@@ -1580,6 +1593,8 @@ class Oauth(TypedDict):
     """Issuer URL for OpenID Connect discovery. A built-in provider needs none."""
     key_id: NotRequired[str | None]
     """Only for `apple`: id of `privateKey`."""
+    native_client_ids: NotRequired[list[str] | None]
+    """Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login."""
     private_key: NotRequired[str | None]
     """Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned."""
     registration: NotRequired[Literal["open", "closed"] | str | None]
@@ -1690,9 +1705,20 @@ class Usernames(TypedDict):
     """True if your backend, imports and LDAP may create accounts without an email address; false by default."""
 
 
+class AndroidApp(TypedDict):
+    package_name: str
+    """Application id of the app."""
+    sha256_fingerprints: list[str]
+    """SHA-256 fingerprints of its signing certificates."""
+
+
 class Webauthn(TypedDict):
     """Configuration of passkeys."""
 
+    android_apps: NotRequired[list[AndroidApp] | None]
+    """Your Android apps that may use passkeys."""
+    apple_app_ids: NotRequired[list[str] | None]
+    """Your Apple apps that may use passkeys, each as team id and bundle id."""
     origins: NotRequired[list[str] | None]
     """Origins of the pages that may use passkeys."""
     rp_id: NotRequired[str | None]

@@ -57,6 +57,8 @@ export interface Operations {
   'DELETE /users/{userId}/sessions': { input: types.DeleteUsersUserIdSessionsData; output: types.DeleteUsersUserIdSessionsResponse };
   'DELETE /users/{userId}/sessions/{sessionId}': { input: types.DeleteUsersUserIdSessionsSessionIdData; output: types.DeleteUsersUserIdSessionsSessionIdResponse };
   'DELETE /webhooks/{webhookId}': { input: types.DeleteWebhooksWebhookIdData; output: types.DeleteWebhooksWebhookIdResponse };
+  'GET /.well-known/apple-app-site-association': { input: types.GetWellKnownAppleAppSiteAssociationData; output: types.GetWellKnownAppleAppSiteAssociationResponse };
+  'GET /.well-known/assetlinks.json': { input: types.GetWellKnownAssetlinksJsonData; output: types.GetWellKnownAssetlinksJsonResponse };
   'GET /.well-known/audit-keys.json': { input: types.GetWellKnownAuditKeysJsonData; output: types.GetWellKnownAuditKeysJsonResponse };
   'GET /.well-known/jwks.json': { input: types.GetWellKnownJwksJsonData; output: types.GetWellKnownJwksJsonResponse };
   'GET /admin/administrators': { input: types.GetAdminAdministratorsData; output: types.GetAdminAdministratorsResponse };
@@ -244,7 +246,9 @@ export interface Operations {
   'POST /auth/magic-link/verify': { input: types.PostAuthMagicLinkVerifyData; output: types.PostAuthMagicLinkVerifyResponse };
   'POST /auth/oauth/exchange': { input: types.PostAuthOauthExchangeData; output: types.PostAuthOauthExchangeResponse };
   'POST /auth/oauth/{provider}/callback': { input: types.PostAuthOauthProviderCallbackData; output: types.PostAuthOauthProviderCallbackResponse };
+  'POST /auth/oauth/{provider}/id-token': { input: types.PostAuthOauthProviderIdTokenData; output: types.PostAuthOauthProviderIdTokenResponse };
   'POST /auth/oauth/{provider}/link': { input: types.PostAuthOauthProviderLinkData; output: types.PostAuthOauthProviderLinkResponse };
+  'POST /auth/oauth/{provider}/nonce': { input: types.PostAuthOauthProviderNonceData; output: types.PostAuthOauthProviderNonceResponse };
   'POST /auth/passkeys/authenticate/begin': { input: types.PostAuthPasskeysAuthenticateBeginData; output: types.PostAuthPasskeysAuthenticateBeginResponse };
   'POST /auth/passkeys/authenticate/complete': { input: types.PostAuthPasskeysAuthenticateCompleteData; output: types.PostAuthPasskeysAuthenticateCompleteResponse };
   'POST /auth/passkeys/register/begin': { input: types.PostAuthPasskeysRegisterBeginData; output: types.PostAuthPasskeysRegisterBeginResponse };

@@ -790,11 +790,11 @@ export type BeginRestoreRequest = {
 };
 
 /**
- * Authorization response that the provider sent to the page.
+ * Authorization response that the page has received.
  */
 export type CallbackRequest = {
     /**
-     * Authorization code that the provider has sent to your page.
+     * The parameter `code` that your page has received, from Janua or directly from the provider.
      */
     code: string;
     /**
@@ -811,9 +811,9 @@ export type CallbackRequest = {
      */
     iss?: string | null;
     /**
-     * The parameter `state` that the provider has sent with the code.
+     * The parameter `state` that your page has received with the code. Required if there was one.
      */
-    state: string;
+    state?: string | null;
 };
 
 /**
@@ -2383,6 +2383,10 @@ export type ConfigureRequest = {
                  */
                 keyId?: string | null;
                 /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null;
@@ -2569,6 +2573,23 @@ export type ConfigureRequest = {
          */
         webauthn?: {
             /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
+            /**
              * Origins of the pages that may use passkeys.
              */
             origins?: Array<string> | null;
@@ -2633,7 +2654,7 @@ export type ConfirmLoginRequest = {
  */
 export type ConfirmPhoneRequest = {
     /**
-     * Six-digit code from the text message. It is valid for ten minutes.
+     * Six-digit code from the text message, in the digits of any script. It is valid for ten minutes.
      */
     code: string;
 };
@@ -3411,6 +3432,10 @@ export type CreateTenantRequest = {
                  */
                 keyId?: string | null;
                 /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null;
@@ -3596,6 +3621,23 @@ export type CreateTenantRequest = {
          * Configuration of passkeys.
          */
         webauthn?: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -4084,6 +4126,10 @@ export type CurrentTenant = Tenant & {
                  */
                 keyId: string;
                 /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds: Array<string>;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null;
@@ -4269,6 +4315,23 @@ export type CurrentTenant = Tenant & {
          * Configuration of passkeys.
          */
         webauthn: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }>;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -5635,6 +5698,32 @@ export type HostCertificates = {
 };
 
 /**
+ * Request to log in with an ID token.
+ */
+export type IdTokenRequest = {
+    /**
+     * The `deviceToken` of an earlier login on this device. An invalid token is ignored.
+     */
+    deviceToken?: string | null;
+    /**
+     * Given name for a new account, if the token has none. Apple gives it only to the app.
+     */
+    firstName?: string | null;
+    /**
+     * ID token from the provider's dialog.
+     */
+    idToken: string;
+    /**
+     * Family name for a new account, if the token has none.
+     */
+    lastName?: string | null;
+    /**
+     * The nonce as Janua has returned it, also if the token has its hash.
+     */
+    nonce: string;
+};
+
+/**
  * The identities of the user.
  */
 export type IdentityList = {
@@ -6825,10 +6914,6 @@ export type LogInRequest = {
  */
 export type LogOutRequest = {
     /**
-     * The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh.
-     */
-    refreshKey?: string | null;
-    /**
      * Refresh token of the session to end. Without it, the session of the access token ends.
      */
     refreshToken?: string | null;
@@ -7185,6 +7270,20 @@ export type MoveTenantRequest = {
      * The target. The tenant's present shard cancels a move.
      */
     shard: number;
+};
+
+/**
+ * The nonce of one native login.
+ */
+export type NativeNonce = {
+    /**
+     * Time at which the nonce expires, after ten minutes.
+     */
+    expiresAt: string;
+    /**
+     * Value to pass to the provider's dialog, unchanged or as its SHA-256 in hexadecimal.
+     */
+    nonce: string;
 };
 
 /**
@@ -8302,7 +8401,7 @@ export type RecoveryKey = {
  */
 export type RefreshTokenRequest = {
     /**
-     * Latest refresh token of the session. It works once; the response has the next one.
+     * Latest refresh token of the session. The response has the next one. It works until that one is used.
      */
     refreshToken: string;
 };
@@ -10396,6 +10495,10 @@ export type Tenant = {
                  */
                 keyId: string;
                 /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds: Array<string>;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null;
@@ -10581,6 +10684,23 @@ export type Tenant = {
          * Configuration of passkeys.
          */
         webauthn: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }>;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -11044,6 +11164,10 @@ export type TenantWithKeys = {
                  */
                 keyId: string;
                 /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds: Array<string>;
+                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null;
@@ -11229,6 +11353,23 @@ export type TenantWithKeys = {
          * Configuration of passkeys.
          */
         webauthn: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }>;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -12690,6 +12831,10 @@ export type ConfigureRequestWritable = {
                  */
                 keyId?: string | null;
                 /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
+                /**
                  * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
                  */
                 privateKey?: string | null;
@@ -12883,6 +13028,23 @@ export type ConfigureRequestWritable = {
          * Configuration of passkeys.
          */
         webauthn?: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -13134,6 +13296,10 @@ export type CreateTenantRequestWritable = {
                  */
                 keyId?: string | null;
                 /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
+                /**
                  * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
                  */
                 privateKey?: string | null;
@@ -13328,6 +13494,23 @@ export type CreateTenantRequestWritable = {
          */
         webauthn?: {
             /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
+            /**
              * Origins of the pages that may use passkeys.
              */
             origins?: Array<string> | null;
@@ -13354,6 +13537,70 @@ export type CreateTenantRequestWritable = {
      */
     storageQuota?: number | null;
 };
+
+export type GetWellKnownAppleAppSiteAssociationData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/.well-known/apple-app-site-association';
+};
+
+export type GetWellKnownAppleAppSiteAssociationResponses = {
+    /**
+     * Apple's file of associated domains.
+     */
+    200: {
+        /**
+         * The apps that may use the passkeys of the domain.
+         */
+        webcredentials: {
+            /**
+             * The setting `webauthn.appleAppIds`.
+             */
+            apps: Array<string>;
+        };
+    };
+};
+
+export type GetWellKnownAppleAppSiteAssociationResponse = GetWellKnownAppleAppSiteAssociationResponses[keyof GetWellKnownAppleAppSiteAssociationResponses];
+
+export type GetWellKnownAssetlinksJsonData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/.well-known/assetlinks.json';
+};
+
+export type GetWellKnownAssetlinksJsonResponses = {
+    /**
+     * Success
+     */
+    200: Array<{
+        /**
+         * The permissions of the app.
+         */
+        relation: Array<string>;
+        /**
+         * An entry of the setting `webauthn.androidApps`.
+         */
+        target: {
+            /**
+             * Always `android_app`.
+             */
+            namespace: string;
+            /**
+             * Application id of the app.
+             */
+            package_name: string;
+            /**
+             * SHA-256 fingerprints of its signing certificates.
+             */
+            sha256_cert_fingerprints: Array<string>;
+        };
+    }>;
+};
+
+export type GetWellKnownAssetlinksJsonResponse = GetWellKnownAssetlinksJsonResponses[keyof GetWellKnownAssetlinksJsonResponses];
 
 export type GetWellKnownAuditKeysJsonData = {
     body?: never;
@@ -15442,6 +15689,30 @@ export type PostAuthOauthProviderCallbackResponses = {
 
 export type PostAuthOauthProviderCallbackResponse = PostAuthOauthProviderCallbackResponses[keyof PostAuthOauthProviderCallbackResponses];
 
+export type PostAuthOauthProviderIdTokenData = {
+    body: IdTokenRequest;
+    path: {
+        provider: string;
+    };
+    query?: never;
+    url: '/auth/oauth/{provider}/id-token';
+};
+
+export type PostAuthOauthProviderIdTokenResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: FederatedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAuthOauthProviderIdTokenResponse = PostAuthOauthProviderIdTokenResponses[keyof PostAuthOauthProviderIdTokenResponses];
+
 export type PostAuthOauthProviderLinkData = {
     body: LinkProviderRequest;
     path: {
@@ -15465,6 +15736,30 @@ export type PostAuthOauthProviderLinkResponses = {
 };
 
 export type PostAuthOauthProviderLinkResponse = PostAuthOauthProviderLinkResponses[keyof PostAuthOauthProviderLinkResponses];
+
+export type PostAuthOauthProviderNonceData = {
+    body?: never;
+    path: {
+        provider: string;
+    };
+    query?: never;
+    url: '/auth/oauth/{provider}/nonce';
+};
+
+export type PostAuthOauthProviderNonceResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: NativeNonce;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAuthOauthProviderNonceResponse = PostAuthOauthProviderNonceResponses[keyof PostAuthOauthProviderNonceResponses];
 
 export type PostAuthPasskeysAuthenticateBeginData = {
     body?: BeginLogInRequest;

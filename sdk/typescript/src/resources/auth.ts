@@ -367,7 +367,7 @@ export class OAuth extends Resource {
   }
 
   /**
-   * Completes a login whose `redirectUri` receives the code of the provider itself.
+   * Completes a login with the `code` and `state` that its `redirectUri` has received.
    *
    * `POST /auth/oauth/{provider}/callback` needs no key where there is a default tenant.
    * @throws JanuaError with `invalid_credentials`, `token_used`, `approval_required`, `denied_by_hook`,
@@ -378,6 +378,30 @@ export class OAuth extends Resource {
    */
   complete(provider: string, login: Body<'POST /auth/oauth/{provider}/callback'>, options?: CallOptions) {
     return this.request('POST /auth/oauth/{provider}/callback', { path: { provider }, body: login }, options);
+  }
+
+  /**
+   * Creates the nonce that a mobile app passes to the dialog of Apple or Google.
+   *
+   * `POST /auth/oauth/{provider}/nonce` needs no key where there is a default tenant.
+   * @throws JanuaError with `login_method_disabled`, `resource_not_found` or a common code.
+   */
+  createNonce(provider: string, options?: CallOptions) {
+    return this.request('POST /auth/oauth/{provider}/nonce', { path: { provider } }, options);
+  }
+
+  /**
+   * Logs in with the ID token from that dialog.
+   *
+   * `POST /auth/oauth/{provider}/id-token` needs no key where there is a default tenant.
+   * @throws JanuaError with `invalid_credentials`, `token_used`, `approval_required`, `denied_by_hook`,
+   * `email_domain_not_allowed`, `email_not_verified`, `insufficient_permissions`, `ip_not_allowed`,
+   * `login_method_disabled`, `managed_by_directory`, `mfa_required`, `sso_required`, `resource_not_found`,
+   * `account_link_required`, `identity_already_linked`, `member_limit_reached`, `email_domain_not_allowed`,
+   * `email_required`, `hook_failed` or a common code.
+   */
+  loginWithIdToken(provider: string, login: Body<'POST /auth/oauth/{provider}/id-token'>, options?: CallOptions) {
+    return this.request('POST /auth/oauth/{provider}/id-token', { path: { provider }, body: login }, options);
   }
 
   /**

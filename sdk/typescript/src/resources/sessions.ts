@@ -39,7 +39,7 @@ export class Sessions extends Resource {
    * Requires a secret key.
    *
    * `POST /sessions/check` needs no key where there is a default tenant.
-   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * @throws JanuaError with `token_used`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
    * `organization_not_found` or a common code.
    */
   check(body: Body<'POST /sessions/check'>, options?: CallOptions) {

@@ -209,7 +209,8 @@ impl Saml<'_> {
                 let login = verified(connection, assertion, &mapped);
                 *unsolicited = Some(Unsolicited::Valid(login.clone().into()));
                 let VerifiedLogin { assertion, account, .. } = login;
-                let next = NextStep::IssueCode { code: code.hash(), challenge: None };
+                let next =
+                    NextStep::IssueCode { code: code.hash(), challenge: None, page_state: None };
                 let login = UpstreamLogins::of(self.tenant).login_command(account, next).await?;
                 return Ok(
                     PreparedCommand::new(&LogInUnsolicited { assertion, login })?.with_secrets(url)

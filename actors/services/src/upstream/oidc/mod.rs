@@ -8,12 +8,14 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
+use janua_base::text::split_name;
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
 use jsonwebtoken::Algorithm;
 use oauth2::http::StatusCode;
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256, Sha384, Sha512};
+use tokio::time::timeout;
 use url::Url;
 
 use super::claims::Claims;
@@ -23,7 +25,7 @@ use super::exchange::{ClientAuthentication, Tokens, exchange};
 use super::jws::{JwsError, VerifiedToken};
 use super::provider::{Kind, Provider, ProviderQuirks};
 use super::{
-    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, get_request,
+    AuthorizationRequest, CodeExchange, NativeToken, UpstreamClient, UpstreamError, get_request,
     invalid_response, name, picture, subject,
 };
 
@@ -32,6 +34,9 @@ const SKEW: Duration = Duration::from_secs(60);
 
 /// Maximum age of a newly issued ID token.
 const OLDEST: Duration = Duration::from_secs(600);
+
+/// Timeout of a request for userinfo that only adds a name. Without it, a slow endpoint would fail the login.
+const NAME_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Default scopes, for the user's data; `openid` is added automatically.
 const SCOPES: &str = "email profile";
@@ -101,7 +106,7 @@ pub async fn account(
     provider: &Provider,
     callback: CodeExchange<'_>,
 ) -> Result<(Account, Tokens), UpstreamError> {
-    let mut found = upstream.documents.of(tenant, provider, &upstream.outbound).await?;
+    let found = upstream.documents.of(tenant, provider, &upstream.outbound).await?;
     let methods = client_authentication(provider, &found);
     let url = &found.metadata.token_endpoint;
     let tokens = exchange(upstream, provider, url, &callback, &methods).await?;
@@ -109,12 +114,7 @@ pub async fn account(
         .id
         .clone()
         .ok_or_else(|| invalid_response(provider, "the response has no ID token"))?;
-    let mut verified = found.keys.verify(&token);
-    if matches!(verified, Err(JwsError::UnknownKey)) {
-        // The key may have been published since the last request.
-        found = upstream.documents.newer_than(tenant, &found, provider, &upstream.outbound).await?;
-        verified = found.keys.verify(&token);
-    }
+    let (found, verified) = verify_signature(upstream, tenant, provider, found, &token).await?;
     let VerifiedToken { claims, algorithm } = verified.map_err(|error| {
         invalid_response(provider, format!("invalid ID token: {error}")).into_fault()
     })?;
@@ -140,6 +140,87 @@ pub async fn account(
     let mut account = person(provider, expected.issuer, &claims, &user.unwrap_or_default())?;
     account.has_more_groups |= has_lost_groups;
     Ok((account, tokens))
+}
+
+/// Reads the user's account from the ID token of a mobile app.
+pub async fn native_account(
+    upstream: &UpstreamClient,
+    tenant: TenantNumber,
+    provider: &Provider,
+    token: NativeToken<'_>,
+) -> Result<Account, UpstreamError> {
+    let invalid =
+        |reason: String| invalid_response(provider, format!("invalid ID token: {reason}"));
+    let found = upstream.documents.of(tenant, provider, &upstream.outbound).await?;
+    let (found, verified) = verify_signature(upstream, tenant, provider, found, token.text).await?;
+    let verified = verified.map_err(|error| invalid(error.to_string()))?;
+    let claims = Claims::new(&provider.name, verified.claims);
+    let issuer = issuer_of(provider, &found, &claims)?;
+    check_issuer_and_time(&claims, &issuer, upstream.clock.now()).map_err(invalid)?;
+    token.check(&claims).map_err(invalid)?;
+    person(provider, issuer, &claims, &Claims::default())
+}
+
+/// Verifies the signature of a token. Also returns the documents with the keys that were tried last.
+async fn verify_signature(
+    upstream: &UpstreamClient,
+    tenant: TenantNumber,
+    provider: &Provider,
+    mut found: Arc<IssuerDocuments>,
+    token: &str,
+) -> Result<(Arc<IssuerDocuments>, Result<VerifiedToken, JwsError>), UpstreamError> {
+    let mut verified = found.keys.verify(token);
+    if matches!(verified, Err(JwsError::UnknownKey)) {
+        // The key may have been published since the last request.
+        found = upstream.documents.newer_than(tenant, &found, provider, &upstream.outbound).await?;
+        verified = found.keys.verify(token);
+    }
+    Ok((found, verified))
+}
+
+/// Checks the claims that every ID token must have. An error names the claim; it is safe to log.
+fn check_issuer_and_time(claims: &Claims, expected: &str, now: Timestamp) -> Result<(), String> {
+    let issuer = claims.text("iss").ok_or("it has no iss")?;
+    if !is_same_issuer(&issuer, expected) {
+        return Err(format!("iss is {issuer}, not {expected}"));
+    }
+    let expires = claims.time("exp").ok_or("it has no exp")?;
+    if now.since(expires) >= SKEW {
+        return Err("exp is in the past".into());
+    }
+    if claims.time("nbf").is_some_and(|start| start.since(now) > SKEW) {
+        return Err("nbf is in the future".into());
+    }
+    if claims.time("iat").is_some_and(|time| now.since(time) > OLDEST || time.since(now) > SKEW) {
+        return Err("iat differs too much from the time of this server".into());
+    }
+    Ok(())
+}
+
+impl NativeToken<'_> {
+    /// Checks audiences and nonce.
+    ///
+    /// Invariant: no [`super::TokenPolicy`] loosens this. The token comes from the client and not from the provider, so
+    /// only these claims tell it from a token of another app or another login.
+    fn check(&self, claims: &Claims) -> Result<(), String> {
+        let audiences = claims.texts("aud");
+        if audiences.is_empty() {
+            return Err("it has no aud".into());
+        }
+        let parties = claims.texts("azp");
+        if let Some(other) =
+            audiences.iter().chain(&parties).find(|id| !self.client_ids.contains(id))
+        {
+            return Err(format!("aud or azp names {other}, which nativeClientIds does not list"));
+        }
+        let nonce = claims.text("nonce").ok_or("it has no nonce")?;
+        let digest = Sha256::digest(self.nonce);
+        let hexadecimal: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
+        if nonce != self.nonce && !nonce.eq_ignore_ascii_case(&hexadecimal) {
+            return Err("nonce belongs to another login".into());
+        }
+        Ok(())
+    }
 }
 
 /// Returns the issuer that must have signed: the configured one or, at Microsoft, that of the
@@ -176,10 +257,7 @@ struct ExpectedToken<'a> {
 impl ExpectedToken<'_> {
     /// Checks the claims. An error names the claim; it is safe to log.
     fn check(&self, provider: &Provider, claims: &Claims) -> Result<(), String> {
-        let issuer = claims.text("iss").ok_or("it has no iss")?;
-        if !is_same_issuer(&issuer, &self.issuer) {
-            return Err(format!("iss is {issuer}, not {}", self.issuer));
-        }
+        check_issuer_and_time(claims, &self.issuer, self.now)?;
         let policy = &provider.policy;
         let is_trusted = |audience: &String| {
             *audience == provider.client_id
@@ -192,19 +270,6 @@ impl ExpectedToken<'_> {
         let party = claims.text("azp");
         if let Some(other) = audiences.iter().chain(&party).find(|one| !is_trusted(one)) {
             return Err(format!("aud or azp names {other}, which trustedAudiences does not list"));
-        }
-        let expires = claims.time("exp").ok_or("it has no exp")?;
-        if self.now.since(expires) >= SKEW {
-            return Err("exp is in the past".into());
-        }
-        if claims.time("nbf").is_some_and(|start| start.since(self.now) > SKEW) {
-            return Err("nbf is in the future".into());
-        }
-        if let Some(issued) = claims.time("iat") {
-            let is_new = self.now.since(issued) <= OLDEST && issued.since(self.now) <= SKEW;
-            if !is_new {
-                return Err("iat differs too much from the time of this server".into());
-            }
         }
         match claims.text("nonce") {
             Some(nonce) if nonce != self.nonce => {
@@ -265,12 +330,20 @@ async fn userinfo(
     let has_address = claims.text("email").is_some();
     let has_status = claims.flag("email_verified").is_some() || quirks(provider).is_microsoft;
     let is_complete = has_address && has_status && !provider.misses_groups(claims);
-    let (Some(url), Some(access), false) = (&found.metadata.userinfo_endpoint, access, is_complete)
+    let has_names = ["given_name", "family_name"].iter().all(|it| claims.localized(it).is_some());
+    let (Some(url), Some(access), false) =
+        (&found.metadata.userinfo_endpoint, access, is_complete && has_names)
     else {
         return Ok(Some(Claims::default()));
     };
     let request = get_request(url, "application/json, application/jwt", Some(access))?;
-    let response = upstream.call(provider, request).await;
+    let call = upstream.call(provider, request);
+    let response = if is_complete {
+        let late = || Err(UpstreamError::unavailable("userinfo took too long"));
+        timeout(NAME_TIMEOUT, call).await.unwrap_or_else(|_| late())
+    } else {
+        call.await
+    };
     let is_temporary = response.as_ref().ok().is_none_or(|answer| {
         answer.status().is_server_error() || answer.status() == StatusCode::TOO_MANY_REQUESTS
     });
@@ -362,12 +435,10 @@ fn verification_status(name: &str, claims: &Claims, user: &Claims) -> Option<boo
     claims.flag(name).or_else(|| user.flag(name).map(|verified| verified && is_same_address))
 }
 
-/// Splits a full name at its first space.
+/// Splits a full name into the given name and the family name.
 pub(super) fn split(name: &str) -> (Option<String>, Option<String>) {
-    match name.trim().split_once(' ') {
-        Some((given, family)) => (Some(given.into()), Some(family.into())),
-        None => (Some(name.into()), None),
-    }
+    let (given, family) = split_name(name);
+    (Some(given.into()), family.map(Into::into))
 }
 
 #[cfg(test)]

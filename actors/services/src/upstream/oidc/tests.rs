@@ -254,3 +254,11 @@ fn google_is_asked_for_a_new_login_without_prompt() {
     let url = authorization_url(&provider, endpoint, None, request).expect("a URL");
     assert!(url.as_str().contains("max_age=0") && !url.as_str().contains("prompt="), "{url}");
 }
+
+#[test]
+fn a_picture_that_needs_a_token_is_ignored() {
+    let provider = provider(TokenPolicy::default());
+    let avatar = |url: &str| account(&provider, json!({ "picture": url })).avatar;
+    assert_eq!(avatar("https://graph.microsoft.com/v1.0/me/photo/$value"), None);
+    assert!(avatar("https://cdn.example/ann.png").is_some());
+}

@@ -4,7 +4,7 @@ import { action, t, valueAt } from '../../lib/index.js';
 
 /** Settings whose defaults come from `cluster.toml`. */
 const CONFIGURED =
-  /^settings\.(tokens\.(accessTtl|sessionTtl|signingAlgorithm)|webauthn\.|mail\.from|organizations\.selfService)/;
+  /^settings\.(tokens\.(accessTtl|sessionTtl|signingAlgorithm)|webauthn\.(rp|origins)|mail\.from|organizations\.selfService)/;
 
 /**
  * @typedef {object} Section

@@ -101,6 +101,22 @@ const PASSKEYS = {
     { name: 'settings.webauthn.rpId', label: t('Domain') },
     { name: 'settings.webauthn.rpName', label: t('Name in authenticators') },
     { name: 'settings.webauthn.origins', label: t('Origins with passkeys'), type: 'lines', isHalf: false },
+    {
+      name: 'settings.webauthn.appleAppIds',
+      label: t('Apple apps'),
+      type: 'lines',
+      isHalf: false,
+      placeholder: 'A1B2C3D4E5.com.example.app',
+      hint: t('One per line: the team ID, a dot and the bundle ID.'),
+    },
+    {
+      name: 'settings.webauthn.androidApps',
+      label: t('Android apps'),
+      type: 'json',
+      isHalf: false,
+      placeholder: '[{"packageName": "com.example.app", "sha256Fingerprints": ["14:6D:E9:…"]}]',
+      hint: t('A JSON list. Each app has packageName and sha256Fingerprints.'),
+    },
   ],
 };
 
@@ -379,7 +395,7 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
       {
         name: `settings.oauth.${id}.clientId`,
         label: t('Client ID'),
-        isRequired: source !== 'cluster',
+        isRequired: source !== 'cluster' && !own?.nativeClientIds.length,
         before: () => callbackField(callbackUrl),
       },
       ...secretFields(id, `settings.oauth.${id}`, hasSecret),
@@ -408,6 +424,14 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
         hint: t(
           'Your backend can then call its API for a user. Turning this off, or changing the client ID or issuer, deletes the tokens.',
         ),
+      },
+      {
+        name: `settings.oauth.${id}.nativeClientIds`,
+        label: t('Client IDs of mobile apps'),
+        type: 'lines',
+        hint: t('One per line. These apps sign users in with the ID token from the dialog of the phone.'),
+        isShown: () =>
+          ['apple', 'google', 'microsoft'].includes(id) || Boolean(own?.issuer || own?.nativeClientIds.length),
       },
       { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA, isShown: isSameIssuer },
       {

@@ -305,6 +305,33 @@ class AsyncOAuth(AsyncResource):
             encode(params.CallbackRequest, fields),
         )
 
+    async def create_nonce(self, provider: str) -> models.NativeNonce:
+        """Create the nonce that a mobile app passes to the dialog of Apple or Google.
+
+        `POST /auth/oauth/{provider}/nonce` needs no key where there is a default tenant.
+        Raises `APIError` with `login_method_disabled`, `resource_not_found` or a common code.
+        """
+        return await self._call(models.NativeNonce, "POST", f"/auth/oauth/{segment(provider)}/nonce")
+
+    async def login_with_id_token(
+        self, provider: str, **fields: Unpack[params.IdTokenRequest]
+    ) -> models.FederatedLogIn:
+        """Log in with the ID token from that dialog.
+
+        `POST /auth/oauth/{provider}/id-token` needs no key where there is a default tenant.
+        Raises `APIError` with `invalid_credentials`, `token_used`, `approval_required`, `denied_by_hook`,
+        `email_domain_not_allowed`, `email_not_verified`, `insufficient_permissions`, `ip_not_allowed`,
+        `login_method_disabled`, `managed_by_directory`, `mfa_required`, `sso_required`, `resource_not_found`,
+        `account_link_required`, `identity_already_linked`, `member_limit_reached`, `email_domain_not_allowed`,
+        `email_required`, `hook_failed` or a common code.
+        """
+        return await self._call(
+            models.FederatedLogIn,
+            "POST",
+            f"/auth/oauth/{segment(provider)}/id-token",
+            encode(params.IdTokenRequest, fields),
+        )
+
     async def exchange(self, **fields: Unpack[params.ExchangeRequest]) -> models.ExchangedLogIn:
         """Exchange the single-use code of a redirect for a session.
 

@@ -308,8 +308,8 @@ class Sessions(Resource):
         """With a secret key, get the rights of the session of a refresh token or an access token, which stays valid.
 
         `POST /sessions/check` needs no key where there is a default tenant.
-        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found` or a common code.
+        Raises `APIError` with `token_used`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found` or a common code.
         """
         body = encode(params.CheckSessionRequest, fields)
         return self._call(models.SessionCheck, "POST", "/sessions/check", body)

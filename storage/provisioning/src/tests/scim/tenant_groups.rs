@@ -107,7 +107,7 @@ fn staff(client: &str) -> Account {
 /// Begins a login, which may register the user with this number. Returns the command that finishes it.
 fn begin_login(world: &mut World, number: u8, account: Account) -> RedeemCode {
     let code = temporary(number + 10);
-    let next = NextStep::IssueCode { code, challenge: None };
+    let next = NextStep::IssueCode { code, challenge: None, page_state: None };
     let login = CompleteProviderLogin { account, new_user: user(number), ..provider_login(next) };
     world.propose_as(Principal::Anonymous, login).expect("a code");
     RedeemCode { code, proof: Proof::None, new: new_login(number, temporary(number)) }

@@ -30,6 +30,8 @@ pub enum NextStep {
         code: SecretHash,
         /// The challenge of the page (RFC 7636), if it has sent one.
         challenge: Option<Challenge>,
+        /// Hash of the `state` that the page receives with the code of a provider's login.
+        page_state: Option<SecretHash>,
     },
 }
 
@@ -85,6 +87,8 @@ pub struct LoginCode {
     pub login: CompletedLogin,
     /// Generation of the user's password. The code ends with another password.
     pub password: Option<u32>,
+    /// Hash of the `state` that the page has received with the code of a provider's login.
+    pub page_state: Option<SecretHash>,
 }
 
 impl TokenPayload for LoginCode {
@@ -109,9 +113,9 @@ impl NextStep {
     ) -> Result<FlowOutcome, ApplyError> {
         match self {
             Self::LogIn(new) => log_in(context, user, login, new),
-            Self::IssueCode { code, challenge } => {
+            Self::IssueCode { code, challenge, page_state } => {
                 let password = user.password_generation();
-                let payload = LoginCode { user: user.profile.id, login, password };
+                let payload = LoginCode { user: user.profile.id, login, password, page_state };
                 OneTimeToken::issue_with_challenge(
                     context,
                     code,

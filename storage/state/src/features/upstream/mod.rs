@@ -6,6 +6,7 @@ mod failure;
 mod flow;
 mod link;
 mod login;
+mod native;
 mod profile;
 mod saml_responses;
 mod test_login;
@@ -16,6 +17,7 @@ pub use flow::{Begin, Claim, Flow, Purpose, Release};
 pub(crate) use link::unlink;
 pub use link::{CompleteLink, LinkIdentity, LinkedIdentity, OfferLink, PendingLink, Unlink};
 pub use login::CompleteProviderLogin;
+pub use native::{IssueNonce, LogInNatively, NativeNonce};
 pub use saml_responses::{
     AcceptResponse, AssertionId, LogInUnsolicited, ReceivedResponse, UsedAssertion, VerifiedLogin,
 };
@@ -40,12 +42,15 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<AcceptResponse>(),
         CommandType::of::<RecordFailure>(),
         CommandType::of::<LogInUnsolicited>(),
+        CommandType::of::<IssueNonce>(),
+        CommandType::of::<LogInNatively>(),
     ],
     records: &[RecordType::of::<UsedAssertion>()],
     tokens: &[
         TokenType::of::<Flow>(),
         TokenType::of::<LoginCode>(),
         TokenType::of::<PendingLink>(),
+        TokenType::of::<NativeNonce>(),
     ],
     callbacks: Callbacks { apply_login: Some(login::apply_pending), ..Callbacks::NONE },
     ..Capability::EMPTY

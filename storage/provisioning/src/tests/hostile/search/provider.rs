@@ -66,7 +66,8 @@ impl State {
     }
 
     pub fn abandon_login(&mut self, party: Party, holder: Party, claim: Claim) -> Option<()> {
-        let next = NextStep::IssueCode { code: temporary(self.number), challenge: None };
+        let next =
+            NextStep::IssueCode { code: temporary(self.number), challenge: None, page_state: None };
         self.return_from_provider(party, account_of(holder, claim), next).map(drop)
     }
 

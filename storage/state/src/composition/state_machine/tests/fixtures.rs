@@ -139,7 +139,7 @@ pub(super) fn confirm(by: Principal) -> Request {
 }
 
 pub(super) fn log_in_with_provider() -> Request {
-    let next = NextStep::IssueCode { code: secret(1, 30), challenge: None };
+    let next = NextStep::IssueCode { code: secret(1, 30), challenge: None, page_state: None };
     request(Principal::Anonymous, &provider_login(next))
 }
 

@@ -61,7 +61,7 @@ fn an_address_that_a_provider_has_not_verified_counts_as_none() {
             may_register: true,
             needs_verified_email: true,
             notice: notice(),
-            next: NextStep::IssueCode { code: secret(1, 30), challenge: None },
+            next: NextStep::IssueCode { code: secret(1, 30), challenge: None, page_state: None },
             tokens: None,
         };
         let outcome: Result<FlowOutcome, _> = world.propose(log_in);

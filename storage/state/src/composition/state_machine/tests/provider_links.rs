@@ -6,6 +6,7 @@ use janua_base::upstream_account::Account;
 use super::remaining_commands::create_tenant;
 use super::*;
 use crate::features::upstream::{CompleteProviderLogin, FlowOutcome, NextStep, RedeemCode};
+use crate::features::upstream::{IssueNonce, LogInNatively};
 use crate::frame::decision::{Decision, Occasion};
 use crate::identity::linked_accounts::{Identity, LINKED};
 use crate::identity::tenants::Configure;
@@ -58,7 +59,9 @@ fn a_login_links_only_if_the_hook_allows_it() {
 fn a_slow_login_does_not_undo_a_later_one() {
     let world = &mut scene();
     let code = temporary(9);
-    world.propose(provider_login(NextStep::IssueCode { code, challenge: None })).expect("a code");
+    world
+        .propose(provider_login(NextStep::IssueCode { code, challenge: None, page_state: None }))
+        .expect("a code");
     assert_eq!(world.count::<Identity>(), 0);
     world.pass(Duration::from_secs(1));
     let later = Account { first_name: Some("Later".into()), ..account_of_owner() };
@@ -91,4 +94,23 @@ fn a_subject_of_a_new_client_with_another_address_is_another_person() {
     assert_eq!(log_in(world, at(Some("old"), "a"), 2), Ok(user(1)));
     let other = Account { email: Some(email(9)), ..at(Some("new"), "a") };
     assert_eq!(log_in(world, other, 3), Ok(user(9)));
+}
+
+#[test]
+fn a_nonce_serves_one_native_login_with_its_provider_within_ten_minutes() {
+    let world = &mut scene();
+    let own = account_of_owner().provider;
+    let [used, late, foreign] = [7, 8, 9].map(temporary);
+    for (nonce, provider) in [(used, own.as_str()), (late, own.as_str()), (foreign, "other")] {
+        world.propose(IssueNonce { nonce, provider: provider.into() }).expect("a nonce");
+    }
+    let log_in = |world: &mut World, nonce, session| {
+        let login = provider_login(NextStep::LogIn(new_session(session)));
+        world.propose(LogInNatively { nonce, login }).err()
+    };
+    assert_eq!(log_in(world, used, 2), None);
+    assert_eq!(log_in(world, used, 3), Some(Rejection::InvalidCredentials));
+    assert_eq!(log_in(world, foreign, 3), Some(Rejection::InvalidCredentials));
+    world.pass(Duration::from_secs(600));
+    assert_eq!(log_in(world, late, 3), Some(Rejection::InvalidCredentials));
 }

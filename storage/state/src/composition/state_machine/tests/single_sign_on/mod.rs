@@ -108,7 +108,7 @@ fn required_single_sign_on_accepts_only_the_own_connection() {
     assert_eq!(world.propose(log_in(6)).err(), Some(Rejection::SsoRequired));
     world.enter(7, own.clone()).expect("a session");
     // A code that is exchanged later starts a session of the connection too.
-    let next = NextStep::IssueCode { code: SETUP, challenge: None };
+    let next = NextStep::IssueCode { code: SETUP, challenge: None, page_state: None };
     let login = CompleteProviderLogin {
         account: own,
         new_user: user(9),

@@ -77,7 +77,11 @@ impl World {
             may_register: true,
             needs_verified_email: false,
             notice: notice(),
-            next: NextStep::IssueCode { code: secret(number, 3), challenge: None },
+            next: NextStep::IssueCode {
+                code: secret(number, 3),
+                challenge: None,
+                page_state: None,
+            },
             tokens: None,
         };
         self.propose(LogInUnsolicited { assertion: assertion(id), login })
