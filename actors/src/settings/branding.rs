@@ -84,8 +84,12 @@ pub fn policy_origin(url: &str) -> Option<String> {
 fn check_stylesheet(field: &str, text: &str) -> Result<(), RequestError> {
     check_resource(field, text)?;
     let Ok(url) = Url::parse(text) else { return Ok(()) };
-    if policy_origin(text).is_none() || !url.username().is_empty() || url.password().is_some() {
-        let rule = "must have a host name or an IPv4 address, and no credentials";
+    // Browsers ignore a source with `_` in its host.
+    if policy_origin(text).is_none_or(|origin| origin.contains('_'))
+        || !url.username().is_empty()
+        || url.password().is_some()
+    {
+        let rule = "must have a host name without `_`, or an IPv4 address, and no credentials";
         return Err(RequestError::field(field, rule));
     }
     Ok(())

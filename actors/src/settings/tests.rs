@@ -73,6 +73,7 @@ fn unknown_keys_and_invalid_values_are_rejected() {
         json!({ "branding": { "termsUrl": "javascript://a.example/%0aalert(1)" } }),
         json!({ "branding": { "privacyUrl": "/privacy" } }),
         json!({ "branding": { "stylesheetUrl": "http://a.example/look.css" } }),
+        json!({ "branding": { "stylesheetUrl": "https://my_cdn.example/look.css" } }),
         json!({ "branding": { "stylesheetUrl": "data:text/css,a{}" } }),
         json!({ "branding": { "stylesheetUrl": "https://*.example/look.css" } }),
         json!({ "branding": { "stylesheetUrl": "https://a.example;script-src/look.css" } }),

@@ -102,7 +102,7 @@ async fn log_in(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error>
         Ok(login_result) => page.continue_login(&call, login_result).await,
         Err(error) => {
             let status = add_passkey_error(&mut page, error)?;
-            sign_in::render(&page, &call, status, page.frame.flow.hinted_email()).await
+            sign_in::render(&page, &call, status, page.frame.flow.hinted_name()).await
         }
     }
 }

@@ -118,7 +118,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     if only_provider(&page, &call).await?.is_some() {
         return page.go_to(PROVIDER).map(Raw);
     }
-    render(&page, &call, StatusCode::OK, page.frame.flow.hinted_email()).await
+    render(&page, &call, StatusCode::OK, page.frame.flow.hinted_name()).await
 }
 
 async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
@@ -145,6 +145,8 @@ async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error>
         }
     };
     let is_wrong_username = error.code() == Code::InvalidCredentials && !name.contains('@');
+    // Only an email address leads to single sign-on, so the page asks for that again.
+    let name = if error.code() == Code::SsoRequired && !name.contains('@') { "" } else { name };
     let status = page.add_error(error)?;
     if is_wrong_username && has_usernames(&page).await? {
         page.frame.form_errors = FormErrors::general(&page.frame.t.username_wrong);

@@ -1,23 +1,31 @@
 //! Text that people type, in any script: letters, digits and names.
 
-use icu_properties::props::{DefaultIgnorableCodePoint, GeneralCategory};
+use icu_properties::props::{DefaultIgnorableCodePoint, GeneralCategory, JoiningType};
 use icu_properties::{CodePointMapData, CodePointSetData};
 use unicode_normalization::UnicodeNormalization;
-use unicode_normalization::char::is_combining_mark;
+use unicode_normalization::char::{canonical_combining_class, is_combining_mark};
+
+const NON_JOINER: char = '\u{200c}';
+const JOINER: char = '\u{200d}';
+
+/// Canonical combining class of the marks that remove the vowel of a consonant.
+const VIRAMA: u8 = 9;
 
 /// Words that follow a comma in a name that begins with its given name, as in "Martin King, Jr.".
 const NAME_SUFFIXES: [&str; 9] = ["jr", "sr", "ii", "iii", "iv", "phd", "md", "mba", "esq"];
 
 /// True if a text has only letters, and the characters that `is_other` accepts.
 ///
-/// A combining mark counts as a letter if it follows one, as in `प्रिया`. So does a joiner in the scripts whose spelling
-/// needs it, such as Persian and Sinhala. Elsewhere a joiner is invisible, and would let two texts look alike.
+/// A combining mark counts as a letter if it follows one, as in `प्रिया`. So does a joiner where the spelling needs it.
+/// Elsewhere a joiner is invisible, and would let two texts look alike.
 pub fn has_only_letters_or(text: &str, is_other: impl Fn(char) -> bool) -> bool {
     let mut previous_letter = None;
-    text.chars().all(|character| {
+    text.char_indices().all(|(at, character)| {
         let is_letter = match character {
-            // The range is from Arabic to the scripts of South and Southeast Asia.
-            '\u{200c}' | '\u{200d}' => matches!(previous_letter, Some('\u{600}'..='\u{1cff}')),
+            NON_JOINER | JOINER => {
+                let next = text[at..].chars().nth(1);
+                previous_letter.is_some_and(|previous| is_visible_joiner(previous, character, next))
+            }
             _ if CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(character) => false,
             _ if is_combining_mark(character) => previous_letter.is_some(),
             _ => character.is_alphabetic(),
@@ -25,6 +33,14 @@ pub fn has_only_letters_or(text: &str, is_other: impl Fn(char) -> bool) -> bool 
         previous_letter = is_letter.then_some(character);
         is_letter || is_other(character)
     })
+}
+
+/// True after a virama, as in Sinhala, and between two letters that would connect, as in Persian (RFC 5892 §A.1, §A.2).
+fn is_visible_joiner(previous: char, joiner: char, next: Option<char>) -> bool {
+    let joining = |letter| CodePointMapData::<JoiningType>::new().get(letter);
+    let connects = matches!(joining(previous), JoiningType::DualJoining | JoiningType::LeftJoining)
+        && matches!(next.map(joining), Some(JoiningType::DualJoining | JoiningType::RightJoining));
+    canonical_combining_class(previous) == VIRAMA || (joiner == NON_JOINER && connects)
 }
 
 /// Converts a decimal digit of any script to ASCII. Returns `None` for every other character.
@@ -71,6 +87,9 @@ mod tests {
         }
         for text in [
             "a\u{200d}b",
+            "राम\u{200d}",
+            "علی\u{200c}",
+            "ნი\u{200d}ნო",
             "ع\u{200c}\u{200c}ل",
             "\u{301}a",
             "a\u{fe0f}",

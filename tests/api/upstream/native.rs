@@ -106,7 +106,8 @@ async fn a_token_of_another_app_or_login_is_rejected() {
 #[tokio::test]
 async fn native_login_needs_its_client_ids_and_no_client_for_browsers() {
     let (node, issuer) = scene().await;
-    node.api.post(NONCE, json!({})).await.expect_error(403, "login_method_disabled");
+    let refused = node.api.post(NONCE, json!({})).await.expect_error(403, "login_method_disabled");
+    assert!(refused.text.contains("nativeClientIds"), "{}", refused.text);
     log_in(&node, &issuer, "any", json!({})).await.expect_error(403, "login_method_disabled");
     for (name, id) in [("github", APP), ("google", "*")] {
         let settings = json!({ "settings": { "oauth": { name: { "nativeClientIds": [id] } } } });

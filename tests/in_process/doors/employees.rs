@@ -201,3 +201,16 @@ async fn a_role_from_the_groups_of_a_login_names_single_sign_on_as_its_actor() {
     let details = json!({ "actor": "sso", "previousRole": "member", "role": "admin" });
     assert_eq!(found.data()["events"][0]["details"], details);
 }
+
+#[tokio::test]
+async fn a_username_returns_to_the_first_step_under_required_single_sign_on() {
+    let scene = Scene::start().await;
+    scene.connect(&scene.organization("acme", true).await, true).await;
+    let new =
+        json!({ "email": ANN, "emailVerified": true, "username": "annie", "password": PASSWORD });
+    scene.manage(Method::POST, "/users", new).await;
+    let mut tab = scene.open(SIGN_IN).await;
+    tab.submit(SIGN_IN, &[("email", "annie"), ("password", PASSWORD)]).await;
+    tab.expect_text("Email address or username");
+    assert!(!scene.open("/ui/forgot?login_hint=annie").await.page.text.contains("value=\"annie"));
+}

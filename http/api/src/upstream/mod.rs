@@ -137,6 +137,7 @@ pub struct CallbackRequest {
     #[garde(dive)]
     code: Token,
     /// The parameter `state` that your page has received with the code. Required if there was one.
+    /// Compare it first with the one that you have stored for this visitor.
     #[garde(skip)]
     #[schema(example = "af0ifjsldkj")]
     state: Option<String>,

@@ -67,7 +67,8 @@ pub struct IdTokenRequest {
 async fn issue_nonce(call: Call, _: Empty) -> Result<Data<NativeNonce>, Error> {
     let provider: String = call.parameter("provider")?;
     let logins = UpstreamLogins::of(call.tenant()?);
-    let (expires_at, nonce) = logins.issue_nonce(&call.context(), &provider).await?;
+    let issued = logins.issue_nonce(&call.context(), &provider).await;
+    let (expires_at, nonce) = issued.map_err(explain)?;
     Ok(Data(NativeNonce { nonce: nonce.expose().into(), expires_at }))
 }
 
@@ -86,5 +87,16 @@ async fn log_in(
     let permit = call.admit_callback(tenant, &provider).await?;
     let login = UpstreamLogins::of(tenant).log_in_natively(&context, &provider, &sent).await;
     permit.finish(login.as_ref().is_err_and(is_unconfirmed));
-    Ok(Data(login?.into()))
+    Ok(Data(login.map_err(explain)?.into()))
+}
+
+/// Names the setting that a native login needs.
+fn explain(error: impl Into<Error>) -> Error {
+    let error = error.into();
+    if error.code() != Code::LoginMethodDisabled {
+        return error;
+    }
+    error.with_message(
+        "Native login is turned off; see the settings oauth.NAME.nativeClientIds and login.methods",
+    )
 }

@@ -162,6 +162,11 @@ impl HostedFlow {
 
     /// Returns the initial value of the address field.
     pub fn hinted_email(&self) -> &str {
+        self.login_hint.as_deref().filter(|hint| hint.contains('@')).unwrap_or_default()
+    }
+
+    /// The email address or username for the sign-in page; empty without a hint.
+    pub fn hinted_name(&self) -> &str {
         self.login_hint.as_deref().unwrap_or_default()
     }
 
