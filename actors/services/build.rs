@@ -24,7 +24,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         keys += &format!("{key:?} => {prefix}r#{field},\n");
     }
     let mut code = String::new();
-    let mut nested = String::new();
+    let mut nested = String::from("product_events: ProductSentences,");
     for (section, fields) in sections {
         let name = format!("{}{}Texts", section[..1].to_uppercase(), &section[1..]);
         code += &format!("section! {{ {name} {{ {fields} }} }}\n");

@@ -229,6 +229,9 @@ impl From<Rejection> for RequestError {
                 let rule = "must not be below defaultRole; choose a lower default role";
                 vec![Detail::new(field.clone(), rule).of_kind(Problem::Conflict)]
             }
+            Rejection::UnknownUserOfEvent(index) => {
+                vec![Detail::new(format!("events[{index}].userId"), "must be the id of a user")]
+            }
             Rejection::InvalidMappedGroup => {
                 let max = RoleMapping::MAX_NAME_LENGTH;
                 vec![Detail::new("groups", format!("must have names of 1 to {max} bytes"))]

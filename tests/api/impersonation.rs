@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const DENIED: &str = "impersonation_not_allowed";
 
 /// The reviewed exceptions from the rule that an impersonated session may send exactly the requests that change nothing.
-const EXCEPTIONS: [&str; 20] = [
+const EXCEPTIONS: [&str; 21] = [
     "GET /users/me/export",
     "GET /ui/data/export",
     "GET /ui/organization/audit",
@@ -25,6 +25,7 @@ const EXCEPTIONS: [&str; 20] = [
     "POST /sessions/check",
     "POST /users/{userId}/permissions/list",
     "POST /organizations/{orgId}/switch",
+    "POST /organizations/{orgId}/events",
     "POST /ui/account",
     "POST /ui/account/sign-out",
     "POST /ui/organizations",

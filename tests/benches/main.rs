@@ -125,6 +125,8 @@ enum Row {
     Audit,
     /// Query of a long audit log by user
     AuditQuery,
+    /// CPU time of the product's events in batches, against a refresh; refreshes beside a flood of them
+    ProductEvents,
     /// Deliveries to webhooks, against the same HTTP client alone
     Webhooks,
     /// Resident memory with many events that wait for a dead webhook
@@ -266,6 +268,7 @@ async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, tabl
         Row::Members => rows::members::measure(effort, table).await,
         Row::Audit => rows::audit::measure(effort, table).await,
         Row::AuditQuery => rows::audit_query::measure(effort, table).await,
+        Row::ProductEvents => rows::product_events::measure(effort, table).await,
         Row::Webhooks => rows::webhooks::measure(effort, table).await,
         Row::WebhookQueue => rows::webhook_queue::measure(effort, table).await,
         Row::Streams => rows::streams::measure(effort, table).await,

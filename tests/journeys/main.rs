@@ -2,6 +2,7 @@
 
 mod api_reference;
 mod b2b_application;
+mod colleague;
 mod deployment;
 mod embedded_product;
 mod employee;

@@ -12,7 +12,7 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_state::features::audit::{EventBatch, EventFilter};
 use janua_state::frame::authorization::{Authorization, Principal};
 use janua_state::frame::command::Rejection;
-use janua_state::frame::event::{Event, EventType};
+use janua_state::frame::event::Event;
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
 use janua_state::identity::audit;
@@ -89,9 +89,9 @@ impl Runtime {
 
     /// Opens an event stream on this node, unless its holder has too many.
     pub fn open_stream(&self, request: StreamRequest) -> Result<EventStream, RequestError> {
-        let types = request.types.iter().filter_map(|name| EventType::by_name(name)).copied();
+        let types = request.types.clone();
         let organization = request.authorization.organization;
-        let filter = EventFilter { types: types.collect(), organization, ..EventFilter::default() };
+        let filter = EventFilter { types, organization, ..EventFilter::default() };
         let principal = request.authorization.principal;
         let permit = self.node().open_streams.admit(request.tenant, principal)?;
         let user = match principal {

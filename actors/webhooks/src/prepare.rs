@@ -6,7 +6,7 @@ use janua_base::encryption::Key;
 use janua_base::secret::{Secret, SecretHash};
 use janua_identity::organizations::Organizations;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::event_type::{EventType, is_product_pattern, matches};
 use janua_state::frame::feature_set::Feature;
 use janua_webhooks_state::{Changes, Create, Settings, Update, Webhook, WebhookId};
 
@@ -110,8 +110,10 @@ impl Webhooks {
 
 /// Rejects names that match no type of event.
 fn check_events(patterns: &[String]) -> Result<(), RequestError> {
-    let is_known =
-        |pattern: &str| EventType::of_tenants().any(|known| matches(pattern, known.name));
+    let is_known = |pattern: &str| {
+        is_product_pattern(pattern)
+            || EventType::of_tenants().any(|known| matches(pattern, known.name))
+    };
     let unknown = patterns.iter().enumerate().filter(|(_, pattern)| !is_known(pattern));
     let message = "unknown event; see GET /webhooks/event-types";
     let details: Vec<_> =

@@ -62,6 +62,7 @@ pub fn capability() -> Capability {
         get("/.well-known/audit-keys.json", Access::Public, Limit::Api, keys)
             .describes("Get the public key of the tenant's audit log (RFC 8037)")
             .sends(StatusCode::OK, "application/json", key_set),
+        crate::product_events::endpoint(),
     ])
     .with_tag(TAG)
 }

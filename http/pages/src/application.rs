@@ -55,7 +55,7 @@ pub struct ContinueForm {
     pub(crate) form_token: String,
     /// Id of the selected organization, or `none`.
     pub(crate) organization: String,
-    /// Action: `continue`, `verify` to send a verification mail, `create` an organization, or `accept` an invitation.
+    /// Action: `continue`, `verify` to send a verification mail, `create` or `join` an organization, or `accept` an invitation.
     pub(crate) action: String,
     /// Name of a new organization.
     pub(crate) name: String,
@@ -180,7 +180,7 @@ async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error>
             sent => sent,
         };
     }
-    if matches!(&*form.action, "create" | "accept") {
+    if matches!(&*form.action, "create" | "join" | "accept") {
         return Box::pin(first_organization::submit(page, &call, &form)).await;
     }
     if let Some(chosen) = checked_organization(form.organization)? {

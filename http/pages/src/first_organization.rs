@@ -12,7 +12,7 @@ use crate::account::invitations::{self, InvitationList};
 use crate::application::{ContinueForm, PATH};
 use crate::frame::Frame;
 use crate::invitation::role_title;
-use crate::organizations;
+use crate::organizations::{self, joining};
 use crate::page::Page;
 use crate::requirement::{Visitor, is_sent};
 use crate::single_sign_on::connected;
@@ -27,9 +27,10 @@ struct FirstOrganization<'a> {
     done: Option<&'a str>,
     visitor: Visitor,
     invitations: InvitationList,
+    offer: Option<joining::Offer>,
     /// The visitor's email address, if it has a connection.
     sso_email: Option<&'a str>,
-    /// True if an invitation or a connection leads into an existing organization.
+    /// True if an invitation, a domain or a connection leads into an existing organization.
     can_join: bool,
     allows_creation: bool,
     is_verified: bool,
@@ -56,7 +57,11 @@ pub(crate) async fn render(
     let invitations = invitations::list(page, call, PATH).await?;
     let allows_creation = Organizations::of(&page.owner).allows_creation(caller).await?;
     let sso_email = connected(page, caller.active.user.profile.login_name()).await?;
-    let can_join = sso_email.is_some() || !invitations.rows.is_empty();
+    // The invitation of the same organization has the same effect, and names the role.
+    let offer = joining::find(page, call).await?.filter(|offer| {
+        invitations.rows.iter().all(|received| received.organization.id != offer.id)
+    });
+    let can_join = sso_email.is_some() || offer.is_some() || !invitations.rows.is_empty();
     let is_founder = allows_creation && !can_join;
     let application = frame.receiver().unwrap_or_default();
     let template = FirstOrganization {
@@ -66,6 +71,7 @@ pub(crate) async fn render(
         done: is_sent(&call.query).then_some(t.openid.verify_sent.as_str()),
         visitor: Visitor::of(frame, &caller.active.user.profile),
         invitations,
+        offer,
         sso_email,
         can_join,
         allows_creation,
@@ -75,7 +81,7 @@ pub(crate) async fn render(
     page.show(status, &template)
 }
 
-/// Creates an organization or accepts an invitation, and continues to the application in that organization.
+/// Creates or joins an organization, and continues to the application in that organization.
 pub(crate) async fn submit(mut page: Page, call: &Call, form: &ContinueForm) -> Result<Raw, Error> {
     page.frame.path = Some(PATH);
     let status = match join(call, form).await {
@@ -84,15 +90,16 @@ pub(crate) async fn submit(mut page: Page, call: &Call, form: &ContinueForm) -> 
             return page.continue_flow(call, call.session()?).await;
         }
         Err(error) if form.action == "create" => organizations::add_error(&mut page, error)?,
+        Err(error) if form.action == "join" => joining::add_error(&mut page, error)?,
         Err(error) => invitations::add_error(&mut page, error)?,
     };
     render(&page, call, status, &form.name).await
 }
 
 async fn join(call: &Call, form: &ContinueForm) -> Result<OrganizationId, Error> {
-    if form.action == "create" {
-        organizations::create(call, &form.name).await
-    } else {
-        invitations::join(call, &form.organization, &form.invitation).await
+    match form.action.as_str() {
+        "create" => organizations::create(call, &form.name).await,
+        "join" => joining::join(call, &form.organization).await,
+        _ => invitations::join(call, &form.organization, &form.invitation).await,
     }
 }

@@ -7,6 +7,7 @@
 
 use http::{HeaderMap, HeaderName};
 use janua_actors::runtime::SessionCaller;
+use janua_state::frame::authorization::Principal;
 
 use super::{Caller, Claims, Credential, single};
 use crate::app::{App, Listener};
@@ -38,6 +39,7 @@ pub(super) async fn authenticate(
         let active = tenant.check(user, session, endpoint.usage).await?;
         caller.credential =
             Credential::Session(SessionCaller { tenant, active, token_expires: None });
+        caller.application = Some(Principal::Operator);
     }
     Ok(caller)
 }

@@ -60,6 +60,8 @@ pub struct Caller {
     pub credential: Credential,
     /// True for a starting node that applies its configuration document.
     pub is_bootstrap: bool,
+    /// The application that sends the request for a visitor. It may record events of that visitor's session.
+    pub application: Option<Principal>,
     /// True if the backend sends the request with its application key, and states no address for the visitor.
     pub(crate) lacks_visitor_address: bool,
 }
@@ -95,6 +97,7 @@ impl Caller {
             api_key: None,
             credential,
             is_bootstrap: false,
+            application: None,
             lacks_visitor_address: false,
         }
     }
@@ -421,6 +424,7 @@ async fn session(
         api_key,
         credential,
         is_bootstrap: false,
+        application: None,
         lacks_visitor_address: false,
     })
 }

@@ -17,7 +17,7 @@ catalogue! {
     /// The request cannot be parsed, or a field is missing, malformed or out of range.
     ValidationError(
         InvalidInput, CredentialExists, KeyTaken, TooMany, TooManyGroups, InvalidMemberOf,
-        MappingGivesOwner, RoleBelowDefault, InvalidMappedGroup, TooManyMappedGroups,
+        MappingGivesOwner, RoleBelowDefault, InvalidMappedGroup, TooManyMappedGroups, UnknownUserOfEvent,
         GroupNameReserved, UnknownPermission, UnknownRole, ExpiryOutOfRange, ExternalIdReserved,
         OrganizationRequired, OrganizationIdTaken, TermsNotCurrent, LdapConnectionDisabled,
         LdapRunNotHeld, CopyEnded, LastNode, TooFewWorkingNodes, UnknownZone
@@ -66,7 +66,7 @@ catalogue! {
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced,
         MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, PrivilegeRequired, ServerRequired, ServerFields,
-        RestrictedSession, MembershipRequired, AddressRemoved, SelfServiceDisabled) = row(S::FORBIDDEN, "insufficient_permissions",
+        RestrictedSession, MembershipRequired, AddressRemoved, SelfServiceDisabled, EventOfOtherSession) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The request is not open to an impersonated session, or the tenant has not enabled impersonation.
     ImpersonationNotAllowed(ImpersonationNotAllowed, ImpersonationDisabled) = row(S::FORBIDDEN,
@@ -396,6 +396,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::MembershipRequired => {
             "Only members can use the identity provider of this organization; ask for an invitation"
+        }
+        Rejection::EventOfOtherSession => {
+            "An application's key records events only for the user and the organization of its own session; use a secret key with audit:write for others"
         }
         Rejection::AddressRemoved => {
             "This email address was removed from the organization; ask for an invitation"

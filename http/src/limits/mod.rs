@@ -19,6 +19,8 @@ use janua_base::rate::Counter;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SharedClock;
 use janua_services::counters::Counters;
+use janua_state::frame::level::Level;
+use janua_state::frame::limits::Exhausted;
 use serde::{Deserialize, Serialize};
 
 pub use self::limit::Limit;
@@ -155,6 +157,36 @@ impl Limits {
     /// Counts an expensive action of a handler, in addition to its request.
     pub fn take_action(&self, bucket: &Bucket, key: Key) -> Result<(), Error> {
         self.charge(Meter { bucket: bucket.name, rate: bucket.default_rate }, key).1
+    }
+
+    /// Counts all items of a request, or none. Returns the state of the limit, unless that is off.
+    pub fn take_many(
+        &self,
+        bucket: &Bucket,
+        key: Key,
+        count: u32,
+    ) -> Result<Option<Level<&'static str>>, Error> {
+        let rate = *self.rates.clients.get(bucket.name).unwrap_or(&bucket.default_rate);
+        if rate.count() == 0 {
+            return Ok(None);
+        }
+        let now = self.clock.now();
+        let meter = Meter { bucket: bucket.name, rate };
+        let (taken, counter) = self.counters.update((meter, key), |counter| {
+            let taken = counter.require(rate, now, count);
+            if taken.is_ok() {
+                counter.add(rate, now, count.into());
+            }
+            (taken, *counter)
+        });
+        let remaining = counter.remaining(rate, now);
+        let level = Level {
+            bucket: bucket.name,
+            limit: rate.count(),
+            remaining,
+            full_at: counter.full_at(),
+        };
+        taken.map(|()| Some(level)).map_err(|retry_after| Exhausted { retry_after, level }.into())
     }
 
     /// Counts a request against the caller's own rate, or else against the usual one.

@@ -21,7 +21,8 @@ pub enum CountedFor {
     /// Nobody, if the request reloads a cached document (`Cache-Control: no-cache`). Forged tokens cause such requests.
     NobodyOnReload,
     /// The party that the handler returns in [`Paid`], because only its result identifies the party. The handler runs
-    /// before the count, so it only reads a few records. Its errors count for nobody.
+    /// before the count, so it only reads a few records. Its errors count for nobody. A handler that writes calls
+    /// [`Limits::take_many`](super::Limits::take_many) first instead.
     InResponse,
 }
 

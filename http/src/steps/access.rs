@@ -11,7 +11,7 @@ use janua_base::ids::OrganizationId;
 use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::permission::Permission;
+use janua_state::frame::permission::{Permission, WRITE_EVENTS};
 use parking_lot::Mutex;
 
 use super::count::{Counted, Parts};
@@ -187,6 +187,12 @@ pub(crate) fn check_level(endpoint: &Endpoint, caller: &Caller) -> Result<(), Er
                 || endpoint.allows_restricted_session
                 || access.selects_organization();
             if is_admitted { Ok(()) } else { Err(Rejection::RestrictedSession.into()) }
+        }
+        // The command compares the session with the application.
+        (Access::Permission(permission), Credential::Session(_))
+            if *permission == WRITE_EVENTS && caller.application.is_some() =>
+        {
+            Ok(())
         }
         (Access::Client | Access::ClientOr(_), Credential::Client(_)) => Ok(()),
         (Access::Server, _) if caller.is_server() => Ok(()),

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName};
+use janua_state::frame::authorization::Principal;
 
 use super::body::peek;
 use super::route::Route;
@@ -61,13 +62,21 @@ pub(crate) async fn caller<'a, B: Stream>(
 /// Returns the caller, and the address that it states for a visitor.
 ///
 /// Invariant: a key in `X-Janua-Application-Key` ends here, so the request has neither its rights nor its rate limit.
+/// It only lets the application record events of the visitor.
 fn for_visitor(
     endpoint: &Endpoint,
     mut caller: Box<Caller>,
     headers: &HeaderMap,
 ) -> Result<(Box<Caller>, Option<IpAddr>), Error> {
     let is_server = caller.is_server();
-    if headers.contains_key(APPLICATION_KEY) {
+    let is_for_visitor = headers.contains_key(APPLICATION_KEY);
+    if let Some(one) = &caller.api_key
+        && is_server
+        && (is_for_visitor || one.key.application.is_some())
+    {
+        caller.application = Some(Principal::ApiKey { key: one.key.id, secret: one.key.hash });
+    }
+    if is_for_visitor {
         caller.api_key = None;
         caller.lacks_visitor_address = is_server && !headers.contains_key(VISITOR_ADDRESS);
     }

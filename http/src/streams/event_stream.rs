@@ -15,7 +15,7 @@ use http::{Extensions, HeaderName, HeaderValue};
 use janua_actors::error::RequestError;
 use janua_actors::events::stream::{EventStream, StreamRequest};
 use janua_state::frame::event::{Event, EventType};
-use utoipa::openapi::schema::{SchemaType, Type};
+use utoipa::openapi::schema::{AnyOfBuilder, SchemaType, Type};
 use utoipa::openapi::{Object, ObjectBuilder};
 
 use crate::app::App;
@@ -23,6 +23,7 @@ use crate::error::Error;
 use crate::request::input::string;
 use crate::response::body::{Body, Broken};
 use crate::response::output::Response;
+use crate::types::event_query::PRODUCT_NAME;
 
 /// The media type of event streams.
 pub const MEDIA_TYPE: &str = "text/event-stream";
@@ -147,8 +148,9 @@ pub fn payload() -> Object {
         .required("object");
     let id = string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .description(Some("Unique id of the event. Use it to ignore duplicates."));
-    let kind = string("user.created")
-        .enum_values(Some(names))
+    let kind = AnyOfBuilder::new()
+        .item(string("user.created").enum_values(Some(names)))
+        .item(string("app.invoice.paid").pattern(Some(format!("^{PRODUCT_NAME}$"))))
         .description(Some("Type of the event, which determines the fields of `data.object`."));
     let organization = string("org_01jhmz5ajs9p9tbgc0n4d5x9xq")
         .schema_type(SchemaType::from_iter([Type::String, Type::Null]))

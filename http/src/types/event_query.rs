@@ -6,7 +6,7 @@ use garde::Validate;
 use janua_base::ids::OrganizationId;
 use janua_state::features::audit::EventFilter;
 use janua_state::frame::event::Event;
-use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::event_type::{EventType, is_product_pattern, matches};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::audit;
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,12 @@ use crate::call::Call;
 use crate::error::{Detail, Error};
 use crate::types::fields::{FieldValue, Time, string};
 use crate::types::pagination::{ListId, PageInfo};
+
+/// Maximum number of the product's types in one query. Each has its own index to read.
+const MAX_PRODUCT_TYPES: usize = 100;
+
+/// Regular expression for the name of an event of the product.
+pub const PRODUCT_NAME: &str = r"app\.[a-z0-9_.]{1,100}";
 
 /// Conditions that events must meet, all together.
 #[derive(Default, Deserialize, Validate, ToSchema)]
@@ -172,9 +178,15 @@ pub fn parse_types(
     field: &str,
     patterns: Option<&str>,
     shown_name: fn(&EventType) -> &str,
-) -> Result<Vec<EventType>, Error> {
+) -> Result<Vec<String>, Error> {
     let patterns: BTreeSet<_> =
         patterns.into_iter().flat_map(|all| all.split(',')).map(str::trim).collect();
+    let (of_product, patterns): (BTreeSet<&str>, BTreeSet<&str>) =
+        patterns.into_iter().partition(|pattern| is_product_pattern(pattern));
+    if of_product.len() > MAX_PRODUCT_TYPES {
+        let rule = format!("must have at most {MAX_PRODUCT_TYPES} types that begin with app.");
+        return Err(Error::invalid(vec![Detail::new(field, rule)]));
+    }
     let selects = |pattern: &str, one: &EventType| {
         pattern == one.audit_name || matches(pattern, one.name) || matches(pattern, shown_name(one))
     };
@@ -187,7 +199,8 @@ pub fn parse_types(
         return Ok(Vec::new());
     }
     let is_selected = |one: &&EventType| patterns.iter().any(|pattern| selects(pattern, one));
-    Ok(EventType::all().filter(is_selected).copied().collect())
+    let declared = EventType::all().filter(is_selected).map(|one| one.audit_name);
+    Ok(declared.chain(of_product).map(String::from).collect())
 }
 
 /// Returns the schema of names and patterns of event types, separated by commas.
@@ -197,7 +210,7 @@ pub fn type_names() -> Object {
     let names: BTreeSet<_> =
         names().map(String::from).chain(patterns).chain(["*".into()]).collect();
     let name = Vec::from_iter(names).join("|").replace('.', r"\.").replace('*', r"\*");
-    let name = format!(r"[\s\u0085]*({name})[\s\u0085]*");
+    let name = format!(r"[\s\u0085]*({name}|app\.\*|{PRODUCT_NAME}(\.\*)?)[\s\u0085]*");
     string("user.created,auth.login")
         .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
         .pattern(Some(format!("^{name}(,{name})*$")))

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use janua_http::types::event_query::PRODUCT_NAME;
 use janua_http::types::fields::{Field, Rule, Violation, not_empty, string, string_or_integer};
 use janua_state::frame::event_type::EventType;
 use janua_webhooks_actors::{CustomHeaders, MAX_HEADERS};
 use serde::Deserializer;
 use serde::de::Visitor;
-use utoipa::openapi::schema::Type;
-use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};
+use utoipa::openapi::schema::{AnyOfBuilder, Type};
+use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
 
 const MAX_URL_LENGTH: usize = 2048;
 const MAX_EVENT_NAMES: usize = 100;
@@ -65,8 +66,12 @@ impl Rule for EventNamesRule {
         wildcards.sort_unstable();
         wildcards.dedup();
         let all = ["*".to_owned()].into_iter().chain(wildcards).chain(names);
+        let of_product = format!(r"^(app\.\*|{PRODUCT_NAME}(\.\*)?)$");
+        let name = AnyOfBuilder::new()
+            .item(ObjectBuilder::new().schema_type(Type::String).enum_values(Some(all)))
+            .item(string("app.*").pattern(Some(of_product)));
         ArrayBuilder::new()
-            .items(ObjectBuilder::new().schema_type(Type::String).enum_values(Some(all)))
+            .items(RefOr::T(Schema::AnyOf(name.build())))
             .min_items(Some(1))
             .max_items(Some(MAX_EVENT_NAMES))
             .examples([["user.created", "user.deleted"]])

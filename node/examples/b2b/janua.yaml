@@ -7,3 +7,7 @@ groups:
 permissions:
   "projects:view": {name: View projects, description: See all projects, roles: [viewer]}
   "projects:create": {name: Create projects, description: Start and lead a project, roles: [member]}
+texts:
+  en:
+    texts:
+      audit.app.project.created: "{user} created the project {name}"

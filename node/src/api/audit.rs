@@ -1,12 +1,14 @@
 //! The audit log.
 
+use std::net::IpAddr;
 use std::time::SystemTime;
 
-use serde::Deserialize;
-use serde_json::{Map, Value};
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
 
-use super::List;
 use super::fields::time;
+use super::{ApiError, List, Tenant};
 
 /// An entry of the audit log; see [`Tenant::audit_log`](super::Tenant::audit_log).
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -32,6 +34,76 @@ pub struct AuditEvent {
     /// Time of the event.
     #[serde(deserialize_with = "time")]
     pub timestamp: SystemTime,
+}
+
+/// An event of your product; see [`Session::record_event`](crate::Session::record_event) and [`Tenant::record_events`].
+///
+/// Its target and details cannot be erased, so they should hold no personal data.
+#[derive(Debug, Clone, Serialize)]
+#[must_use]
+pub struct NewEvent(Value);
+
+impl NewEvent {
+    /// Creates an event of a type such as `invoice.paid`. Janua stores it as `app.invoice.paid`.
+    pub fn of_type(name: &str) -> Self {
+        Self(json!({ "type": name }))
+    }
+
+    /// Sets the object of the action. The audit page shows its name.
+    pub fn target(self, kind: &str, id: &str, name: &str) -> Self {
+        self.with("target", json!({ "type": kind, "id": id, "name": name }))
+    }
+
+    /// Adds a value to the details.
+    pub fn detail(mut self, name: &str, value: impl Into<Value>) -> Self {
+        self.0["details"][name] = value.into();
+        self
+    }
+
+    /// Sets the user who has acted.
+    pub fn user(self, id: &str) -> Self {
+        self.with("userId", id.into())
+    }
+
+    /// Sets the IP address of that user.
+    pub fn ip_address(self, address: IpAddr) -> Self {
+        self.with("ipAddress", address.to_string().into())
+    }
+
+    /// Sets the user agent of that user.
+    pub fn user_agent(self, text: &str) -> Self {
+        self.with("userAgent", text.into())
+    }
+
+    fn with(mut self, name: &str, value: Value) -> Self {
+        self.0[name] = value;
+        self
+    }
+}
+
+impl Tenant {
+    /// Records 1 to 100 events in the audit log of an organization, all or none. Returns their ids.
+    ///
+    /// # Errors
+    ///
+    /// An event is invalid or names an unknown user (`validation_error`), or the organization does not exist.
+    pub async fn record_events(
+        &self,
+        organization_id: &str,
+        events: &[NewEvent],
+    ) -> Result<Vec<String>, ApiError> {
+        #[derive(Deserialize)]
+        struct Reply {
+            events: Vec<Recorded>,
+        }
+        #[derive(Deserialize)]
+        struct Recorded {
+            id: String,
+        }
+        let call = self.0.at(Method::POST, "/organizations/{}/events", &[organization_id]);
+        let reply: Reply = call.json(&json!({ "events": events })).send().await?;
+        Ok(reply.events.into_iter().map(|event| event.id).collect())
+    }
 }
 
 impl List<AuditEvent> {

@@ -29,7 +29,7 @@ pub(crate) struct Client {
     session: Option<Arc<str>>,
     /// The organization of the calls that name none.
     organization: Option<Arc<str>>,
-    address: IpAddr,
+    pub address: IpAddr,
 }
 
 impl Client {

@@ -44,7 +44,7 @@ pub use http::{Method, StatusCode};
 #[doc(no_inline)]
 pub use serde_json::{Value, json};
 
-pub use self::audit::AuditEvent;
+pub use self::audit::{AuditEvent, NewEvent};
 pub use self::call::Call;
 pub(crate) use self::call::Client;
 pub use self::cluster::{Backup, Cluster, ClusterStatus, Health, NodeStatus};
@@ -53,8 +53,8 @@ pub use self::events::{Event, EventCursor, EventKind, Events, InvalidEventCursor
 pub use self::list::List;
 pub use self::members::{Invitation, Invitations, Member, Members, NewInvitation, RoleSource};
 pub use self::organizations::{
-    Membership, NewOrganization, Organization, OrganizationChanges, OrganizationSettings,
-    Organizations, RoleMapping, SetupLink, SetupLinks,
+    JoinableOrganization, Membership, NewOrganization, Organization, OrganizationChanges,
+    OrganizationSettings, Organizations, RoleMapping, SetupLink, SetupLinks,
 };
 pub use self::roles::{NewPermission, NewRole, Permission, Role, RoleChanges, Roles};
 pub use self::users::{NewUser, Status, User, UserChanges, UserSession, UserSessions, Users};

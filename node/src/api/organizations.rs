@@ -28,7 +28,7 @@ pub struct Organization {
     pub slug: String,
     /// The organization's id in your own database.
     pub external_id: Option<String>,
-    /// The granted features: `sso`, `scim`, `webhooks`, and your own, such as `app:reports`.
+    /// The granted features: `sso`, `scim`, `domains`, `webhooks`, and your own, such as `app:reports`.
     pub features: Vec<String>,
     /// Maximum number of seats; `None` for no limit.
     pub max_members: Option<u32>,
@@ -111,7 +111,7 @@ setters!(NewOrganization, OrganizationChanges => {
     slug(&str) = "slug";
     /// Sets the organization's id in your own database. It is unique in the tenant.
     external_id(&str) = "externalId";
-    /// Sets all granted features: `sso`, `scim`, `webhooks`, and your own, such as `app:reports`.
+    /// Sets all granted features: `sso`, `scim`, `domains`, `webhooks`, and your own, such as `app:reports`.
     features(&[&str]) = "features";
     /// Limits the number of seats; `None` removes the limit.
     max_members(Option<u32>) = "maxMembers";
@@ -236,6 +236,39 @@ impl Organizations {
         call.json(&json!({ "token": token })).done().await
     }
 
+    /// Turns joining by a verified domain of an organization on or off.
+    ///
+    /// # Errors
+    ///
+    /// The organization lacks the domain (`resource_not_found`), or has not verified it (`domain_not_verified`).
+    pub async fn set_auto_join(&self, id: &str, domain: &str, is_on: bool) -> Result<(), ApiError> {
+        let call = self.0.at(Method::PATCH, "/organizations/{}/domains/{}", &[id, domain]);
+        call.json(&json!({ "autoJoin": is_on })).done().await
+    }
+
+    /// In a call [as a user](crate::Session::client), lists the organizations that the user may [join](Self::join).
+    ///
+    /// # Errors
+    ///
+    /// The session has ended.
+    pub async fn joinable(&self) -> Result<Vec<JoinableOrganization>, ApiError> {
+        #[derive(Deserialize)]
+        struct Reply {
+            organizations: Vec<JoinableOrganization>,
+        }
+        let call = self.0.call(Method::GET, "/users/me/joinable-organizations");
+        Ok(call.send::<Reply>().await?.organizations)
+    }
+
+    /// In a call [as a user](crate::Session::client), joins an organization by the domain of the user's verified address.
+    ///
+    /// # Errors
+    ///
+    /// It is not open to the user (`organization_not_found`), or has no free seat (`member_limit_reached`).
+    pub async fn join(&self, id: &str) -> Result<(), ApiError> {
+        self.0.at(Method::POST, "/organizations/{}/join", &[id]).done().await
+    }
+
     /// In a call [as a user](crate::Session::client), selects the organization in which the session acts from now on.
     ///
     /// # Errors
@@ -244,6 +277,18 @@ impl Organizations {
     pub async fn switch(&self, id: &str) -> Result<(), ApiError> {
         self.0.at(Method::POST, "/organizations/{}/switch", &[id]).done().await
     }
+}
+
+/// An organization that a user may [join](Organizations::join).
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct JoinableOrganization {
+    /// Permanent id of the organization.
+    pub id: String,
+    /// Display name.
+    pub name: String,
+    /// URL of the logo.
+    pub logo: Option<String>,
 }
 
 impl List<Organization> {

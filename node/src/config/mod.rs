@@ -261,6 +261,7 @@ sections! {
         console: Rate,
         account_changes: Rate,
         access_keys: Rate,
+        events: Rate,
         scim: Rate,
         oauth: Rate,
         webhook_delivery: Rate,

@@ -362,6 +362,7 @@ pub fn rates(config: &Config) -> Rates {
         api: limits.api,
         clients: [
             (janua_access_keys_api::BUCKET.name, limits.access_keys),
+            (janua_api::product_events::BUCKET.name, limits.events),
             (janua_provisioning_api::scim::BUCKET.name, limits.scim),
             (janua_openid_api::BUCKET.name, limits.oauth),
         ]

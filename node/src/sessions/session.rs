@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::endpoint::{CheckReply, Rights};
-use crate::api::{Client, Tenant};
+use crate::api::{ApiError, Client, NewEvent, Tenant};
 
 /// An id that no organization has. Without any id, the API would select the user's only organization.
 const NO_ORGANIZATION: &str = "org_00000000000000000000000000";
@@ -138,6 +138,27 @@ impl Session {
         }
     }
 
+    /// Records an action of this user in the audit log of the session's organization. Returns the id of the event.
+    ///
+    /// ```
+    /// use janua::api::NewEvent;
+    ///
+    /// async fn pay(session: janua::Session) -> Result<(), janua::ApiError> {
+    ///     let paid = NewEvent::of_type("invoice.paid").target("invoice", "42", "March");
+    ///     session.record_event(paid.detail("amount", 1200)).await?;
+    ///     Ok(())
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// The event is invalid (`validation_error`), or the session has no organization (`organization_not_found`).
+    pub async fn record_event(&self, event: NewEvent) -> Result<String, ApiError> {
+        let event = event.ip_address(self.client.address);
+        let ids = self.client().record_events(self.organization_id(), &[event]).await?;
+        Ok(ids.into_iter().next().unwrap_or_default())
+    }
+
     /// Returns typed calls that act as this user, with the user's rights, IP address and rate limit.
     ///
     /// Use it for each change that a user requests. Janua then decides who may give which role, and the audit log names
@@ -155,12 +176,15 @@ impl Session {
     /// }
     /// ```
     pub fn client(&self) -> Tenant {
-        let organization = match &self.reply.rights {
+        let client = self.client.clone().in_session(&self.reply.user_id, &self.reply.id);
+        Tenant::new(client.in_organization(self.organization_id()))
+    }
+
+    fn organization_id(&self) -> &str {
+        match &self.reply.rights {
             Rights::Member { organization, .. } => &organization.id,
             _ => NO_ORGANIZATION,
-        };
-        let client = self.client.clone().in_session(&self.reply.user_id, &self.reply.id);
-        Tenant::new(client.in_organization(organization))
+        }
     }
 }
 

@@ -236,7 +236,7 @@ impl Guard {
     ///
     /// # Panics
     ///
-    /// The name is neither `sso`, `scim` or `webhooks`, nor `app:` and 1 to 60 of `a-z0-9_.-`.
+    /// The name is neither `sso`, `scim`, `domains` or `webhooks`, nor `app:` and 1 to 60 of `a-z0-9_.-`.
     #[track_caller]
     pub fn and_feature(mut self, feature: &str) -> Self {
         assert!(

@@ -100,12 +100,18 @@ def greeting(request: HttpRequest) -> HttpResponse:
     return HttpResponse(request.visitor.user.id if request.visitor.user else secrets.token_hex())
 
 
+@janua.django.require_auth("content:read")
+def pay(request: HttpRequest) -> HttpResponse:
+    return HttpResponse(request.visitor.record_event("invoice.paid", target={"id": "42"}, details={"netAmount": 12}))
+
+
 urlpatterns = [
     path("greeting", greeting),
     path("inner", janua.django.require_auth()(greeting)),
     path("cached", cached),
     path("public", public),
     path("articles", articles),
+    path("pay", pay),
 ]
 
 app = FastAPI()
@@ -504,3 +510,11 @@ def test_a_guard_tells_a_user_without_an_organization_to_choose_one() -> None:
     request = RequestHead("POST", "/", "", {"cookie": signed_in()[1]["Cookie"]}, None)
     reply = rejection_of(WebAuth(**OPTIONS).authenticate(request), "content:write")
     assert reply and reply.status == 403 and "Choose an organization" in reply.message
+
+
+def test_a_visitor_records_an_event_in_one_call() -> None:
+    user, headers = signed_in_viewer()
+    client = Client(headers={**headers, "User-Agent": "x" * 5000})
+    recorded = client.get("/pay").content.decode()
+    (event,) = SERVER.audit.list(event_type="app.invoice.paid", user_id=user)
+    assert (event.id, event.details) == (recorded, {"target": {"id": "42"}, "netAmount": 12})

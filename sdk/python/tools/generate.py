@@ -190,6 +190,9 @@ def generate_types(document: dict[str, Any], project: Path) -> None:
     """Writes the types of all operations."""
     schemas = transform(document["components"]["schemas"], without_constraints)
     schemas = named(transform(schemas, without_null_variant))
+    # The enumeration is open, so it also accepts the types of the product.
+    event = schemas["Event"]["properties"]
+    event["type"] = {**event["type"]["anyOf"][0], "description": event["type"]["description"]}
     # The client passes SCIM resources as dictionaries, with the names of RFC 7643.
     paths = [path for name, path in document["paths"].items() if not name.startswith("/scim/v2/")]
     operations = [operation for path in paths for operation in path.values()]

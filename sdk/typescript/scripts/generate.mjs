@@ -26,6 +26,10 @@ CreationOptions.properties.attestation.enum = ['none'];
 Descriptor.properties.type.enum = ['public-key'];
 Parameters.properties.type.enum = ['public-key'];
 
+// A pattern would become `string`, and a comparison of `type` would narrow nothing. `events.ts` adds the product's types.
+const { properties: event } = document.components.schemas.Event ?? document.components.schemas.Events.properties.events.items;
+event.type = { ...event.type.anyOf[0], description: event.type.description };
+
 // The generator splits each type with a write-only field in two, and then loses `jwks` of a client.
 delete document.components.schemas.ClientSaml.properties.metadataXml.writeOnly;
 delete document.components.schemas.ClientRequest.properties.saml.properties.metadataXml.writeOnly;

@@ -2,8 +2,8 @@ import type * as types from './generated/types.gen.js';
 
 type Envelope = types.Events['events'][number];
 
-/** Name of an event. */
-export type EventType = Envelope['type'];
+/** Name of an event. Those of your product begin with `app.`. */
+export type EventType = Envelope['type'] | `app.${string}`;
 
 type Member = types.Member & { roles: string[]; directPermissions: string[] };
 type Group = { displayName: string; externalId: string | null; addedMembers?: string[]; removedMembers?: string[] };

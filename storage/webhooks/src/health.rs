@@ -4,7 +4,7 @@ use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::audit::EventFilter;
 use janua_state::frame::event::Event;
-use janua_state::frame::event_type::{EventType, matches};
+use janua_state::frame::event_type::{EventType, is_product_pattern, matches};
 use janua_state::frame::view::View;
 use janua_state::identity::failures::{Dependency, DependencyFailure};
 
@@ -81,7 +81,9 @@ impl Webhook {
         if self.events.iter().all(|pattern| pattern != "*") {
             let is_received =
                 |one: &EventType| self.events.iter().any(|pattern| matches(pattern, one.name));
-            filter.types = EventType::all().copied().filter(is_received).collect();
+            let declared = EventType::all().copied().filter(is_received);
+            filter.types = declared.map(|one| one.audit_name.into()).collect();
+            filter.types.extend(self.events.iter().filter(|one| is_product_pattern(one)).cloned());
         }
         filter
     }

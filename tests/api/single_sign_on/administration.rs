@@ -85,7 +85,7 @@ async fn a_txt_record_verifies_a_domain_for_one_organization() {
     let (node, dns) = scene().await;
     let acme = Customer::create(&node, "acme").await;
     let added = acme.add_domain().await;
-    has_exactly(added.data(), &["domain", "txtName", "txtValue", "verified"]);
+    has_exactly(added.data(), &["domain", "txtName", "txtValue", "verified", "autoJoin"]);
     assert_eq!(added.text_of("txtName"), "_janua-challenge.acme.example");
     acme.verify_domain().await.expect_error(422, "domain_not_verified");
     dns.publish(&added.text_of("txtName"), "janua-domain-verification=another");

@@ -25,6 +25,7 @@ pub mod moving_in;
 pub mod neighbours;
 pub mod openid;
 pub mod overload;
+pub mod product_events;
 pub mod refresh;
 pub mod regression;
 pub mod restart;

@@ -29,44 +29,44 @@ const OF_TENANT: [&str; 12] = [
 ];
 
 /// A browser on the pages of Acme.
-struct Reader<'a> {
-    product: &'a Product,
-    cookie: String,
+pub(super) struct Reader<'a> {
+    pub product: &'a Product,
+    pub cookie: String,
 }
 
 impl<'a> Reader<'a> {
-    async fn of(product: &'a Product, name: &str) -> Self {
+    pub async fn of(product: &'a Product, name: &str) -> Self {
         Self { product, cookie: product.server.sign_in(&format!("{name}@example.com")).await }
     }
 
-    async fn get(&self, address: &str) -> TestResponse {
+    pub async fn get(&self, address: &str) -> TestResponse {
         let request = Request::get(address).header("cookie", &self.cookie);
         send(&self.product.server.app, request, "").await
     }
 
-    async fn open(&self, filter: &str) -> TestResponse {
+    pub async fn open(&self, filter: &str) -> TestResponse {
         self.get(&format!("{PATH}?organization={}&{filter}", self.product.acme)).await
     }
 
     /// Returns the rows of the first page.
-    async fn rows(&self, filter: &str) -> Vec<String> {
+    pub async fn rows(&self, filter: &str) -> Vec<String> {
         let page = self.open(filter).await;
         assert_eq!(page.status, 200, "{page:?}");
         rows(&page)
     }
 
-    async fn post(&self, path: &str, fields: &str) -> TestResponse {
+    pub async fn post(&self, path: &str, fields: &str) -> TestResponse {
         let request = Request::post(path).header("cookie", &self.cookie);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
         send(&self.product.server.app, request, &format!("formToken=f&{fields}")).await
     }
 
-    async fn export(&self, filter: &str) -> TestResponse {
+    pub async fn export(&self, filter: &str) -> TestResponse {
         self.post(PATH, &format!("organization={}&{filter}", self.product.acme)).await
     }
 }
 
-fn body(response: &TestResponse) -> &str {
+pub(super) fn body(response: &TestResponse) -> &str {
     str::from_utf8(&response.body).unwrap()
 }
 
@@ -197,8 +197,11 @@ async fn the_page_shows_no_more_than_the_api() {
         format!("Former member ({bob}) was removed from the organization | Janua (system)");
     assert_eq!(rows(&page)[0], removed);
     assert!(!body(&page).contains("bob@") && !body(&file).contains("bob@"));
-    assert_eq!(alice.rows("person=bob@example.com").await, [""; 0]);
+    assert_eq!(alice.rows("person=bob@example.com").await.len(), 3);
     assert_eq!(alice.rows(&format!("person={bob}")).await.len(), 3);
+    // The organization cannot confirm a guess of his next address.
+    product.must(&format!("PATCH /users/{bob}"), json!({ "email": "bob@bank.example" })).await;
+    assert_eq!(alice.rows("person=bob@bank.example").await, [""; 0]);
 
     let api = data(product.send(&product.alice.token, "POST /audit/events", json!({})).await);
     let events = api["events"].as_array().unwrap();

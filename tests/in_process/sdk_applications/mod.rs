@@ -3,6 +3,7 @@
 mod arrivals;
 mod clients;
 mod diagnosis;
+mod events;
 mod founders;
 mod keys;
 mod logins;

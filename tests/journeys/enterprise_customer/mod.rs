@@ -8,7 +8,7 @@ use tokio::net::TcpListener;
 use crate::deployment::Deployment;
 
 /// Publishes the TXT record that the script sends as `NAME VALUE`, and then closes the connection.
-async fn publish_record(registrar: &TcpListener, dns: &DnsServer) {
+pub async fn publish_record(registrar: &TcpListener, dns: &DnsServer) {
     let (mut connection, _) = registrar.accept().await.expect("a connection");
     let mut record = String::new();
     connection.read_to_string(&mut record).await.expect("a record");

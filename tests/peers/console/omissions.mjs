@@ -12,6 +12,7 @@ export const OMISSIONS = {
     'PATCH /passkeys/{credentialId}',
     'POST /organizations/invites/accept',
   ],
+  'Only the product records its own events.': ['POST /organizations/{orgId}/events'],
   'The hosted pages upload pictures, because they shrink them. The console shows them, and clears their field.': [
     'PUT /organizations/{orgId}/logo',
     'PUT /users/{userId}/avatar',

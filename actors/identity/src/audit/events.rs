@@ -7,7 +7,6 @@ use janua_engine::View as ShardView;
 use janua_state::features::audit::{EventBatch, EventFilter};
 use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::event::EventType;
 
 use super::Audit;
 
@@ -16,7 +15,7 @@ impl Audit<'_> {
     pub async fn next_events(
         self,
         authorization: &Authorization,
-        types: Vec<EventType>,
+        types: Vec<String>,
         after: u64,
         max: usize,
     ) -> Result<EventBatch, RequestError> {
@@ -40,7 +39,7 @@ impl Audit<'_> {
     pub async fn accept_stream(
         self,
         context: &Context,
-        types: Vec<EventType>,
+        types: Vec<String>,
         epoch: Option<u64>,
         after: Option<u64>,
         signing_key: Option<u32>,
@@ -59,7 +58,7 @@ impl Audit<'_> {
             shard: self.tenant.shard().id(),
             authorization: context.authorization.clone(),
             address: context.ip,
-            types: types.iter().map(|one| one.audit_name.to_owned()).collect(),
+            types,
             after,
             epoch: present,
             signing_key,

@@ -80,7 +80,7 @@ impl Audit<'_> {
         Ok(names)
     }
 
-    /// Finds a member by the email address or username that the names of an organization contain.
+    /// Finds a present or former member by the email address or username that the organization knows.
     pub async fn find_member(
         self,
         organization: OrganizationId,
@@ -90,7 +90,11 @@ impl Audit<'_> {
         let login_name = login_name.to_lowercase();
         let view = self.tenant.view(&records);
         let Some(user) = view.user_by_login_name(&login_name)? else { return Ok(None) };
-        let shown = account(&view, user.profile.id, Some(organization))?;
+        let id = user.profile.id;
+        let shown = match account(&view, id, Some(organization))? {
+            None if view.is_known_as_former_member(organization, id)? => Some(user),
+            shown => shown,
+        };
         let shown = shown.filter(|user| user.profile.login_name().to_lowercase() == login_name);
         Ok(shown.map(|user| user.profile.id))
     }

@@ -7,6 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
+use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::{EmailDomain, ascii_domain};
 use janua_base::ids::OrganizationId;
@@ -14,7 +15,10 @@ use janua_services::dns;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::Features;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::single_sign_on::{AddDomain, Domain, RemoveDomain, VerifyDomain};
+use janua_state::identity::organizations::Organization;
+use janua_state::identity::single_sign_on::{
+    AddDomain, Domain, RemoveDomain, UpdateDomain, VerifyDomain,
+};
 
 use crate::organizations::Organizations;
 use crate::role_mapping::RoleMappings;
@@ -106,6 +110,27 @@ impl<'a> Domains<'a> {
             PreparedCommand::new(&VerifyDomain { domain, txt_value })
         });
         Ok(verified.await?.reply)
+    }
+
+    /// Turns joining by a domain of the request's organization on or off.
+    pub async fn set_joining(
+        self,
+        context: &Context,
+        domain: &str,
+        allows_joining: bool,
+    ) -> Result<Domain, RequestError> {
+        let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
+        self.tenant.propose(context, UpdateDomain { domain, allows_joining }).await
+    }
+
+    /// Finds the organization that the caller may join by the domain of their address.
+    pub async fn joinable(
+        self,
+        caller: &SessionCaller,
+    ) -> Result<Option<Organization>, RequestError> {
+        let records = self.tenant.read().await?;
+        let now = self.tenant.node().clock.now();
+        Ok(self.tenant.view(&records).joinable_organization(&caller.active.user, now)?)
     }
 
     /// Removes a domain from the organization of the request.

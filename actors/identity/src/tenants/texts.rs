@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_services::texts::{Catalogue, Entries, placeholders};
+use janua_state::frame::event_type::is_product_name;
 use janua_state::identity::tenants::{OwnLanguages, OwnTexts, SetTexts};
 
 use super::TenantConfiguration;
@@ -55,7 +56,9 @@ impl TenantConfiguration<'_> {
 
     /// Rejects unknown keys, unknown placeholders, and texts beyond the limits.
     pub fn check_texts(texts: &Entries) -> Result<(), RequestError> {
-        if texts.values().map(String::len).sum::<usize>() > MAX_LANGUAGE_BYTES {
+        if texts.iter().map(|(key, text)| key.len() + text.len()).sum::<usize>()
+            > MAX_LANGUAGE_BYTES
+        {
             let rule = format!("must have at most {MAX_LANGUAGE_BYTES} bytes");
             return Err(RequestError::field("texts", rule));
         }
@@ -63,6 +66,10 @@ impl TenantConfiguration<'_> {
         for (key, text) in texts {
             let checked = match english.get(key) {
                 Some(original) => check_text(text, original),
+                // The sentence for an event of the product may name any of its details.
+                None if key.strip_prefix("audit.").is_some_and(is_product_name) => {
+                    check_text(text, text)
+                }
                 None => Err("is not known".into()),
             };
             checked.map_err(|rule| RequestError::field(&format!("texts.{key}"), rule))?;

@@ -85,7 +85,7 @@ impl Users<'_> {
     pub async fn login_failures(self, user: UserId) -> Result<LoginFailures, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
-        let types = vec![LOGIN_FAILED];
+        let types = vec![LOGIN_FAILED.audit_name.into()];
         let account = view.get::<User>(user)?.ok_or(Rejection::NotFound)?;
         let connections = view.connections_of_user(&account)?.into_iter();
         Ok(LoginFailures {

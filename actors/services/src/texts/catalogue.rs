@@ -97,7 +97,11 @@ impl PartialEq for Catalogue {
     fn eq(&self, other: &Self) -> bool {
         let mut pairs = self.0.iter().zip(other.0.iter());
         self.0.len() == other.0.len()
-            && pairs.all(|(one, other)| one.tag == other.tag && one.fields() == other.fields())
+            && pairs.all(|(one, other)| {
+                one.tag == other.tag
+                    && one.fields() == other.fields()
+                    && one.product_events == other.product_events
+            })
     }
 }
 

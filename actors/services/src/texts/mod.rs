@@ -44,6 +44,22 @@ macro_rules! keys {
 
 include!(concat!(env!("OUT_DIR"), "/texts.rs"));
 
+/// The start of the key of a sentence for an event of the product, such as `audit.app.invoice.paid`.
+const PRODUCT_SENTENCES: &str = "audit.app.";
+
+/// A tenant's sentences for the events of its product, by their keys.
+#[derive(PartialEq, Eq)]
+pub struct ProductSentences(Entries);
+
+impl ProductSentences {
+    const EMPTY: Self = Self(Entries::new());
+
+    /// Returns the sentence for the name of an event.
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.0.get(&format!("audit.{name}")).map(String::as_str)
+    }
+}
+
 impl Texts {
     /// Returns all keys with their texts.
     pub fn entries(&self) -> impl Iterator<Item = (&'static str, &str)> {
@@ -56,6 +72,8 @@ impl Texts {
     }
 
     fn overwrite(&mut self, entries: &Entries) {
+        let sentences = entries.iter().filter(|(key, _)| key.starts_with(PRODUCT_SENTENCES));
+        self.product_events.0.extend(sentences.map(|(key, text)| (key.clone(), text.clone())));
         for (key, field) in KEYS.iter().zip(self.fields_mut()) {
             if let Some(text) = entries.get(*key) {
                 field.clone_from(text);

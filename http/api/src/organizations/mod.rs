@@ -1,6 +1,7 @@
 //! Organizations: creation, lists, changes and deletion. Submodules have the endpoints for members and invitations.
 
 mod invitations;
+mod joining;
 mod lists;
 mod members;
 pub(crate) mod requests;
@@ -86,6 +87,7 @@ fn endpoints() -> Vec<Endpoint> {
     organizations
         .into_iter()
         .chain(members::member_endpoints())
+        .chain(joining::endpoints())
         .chain(invitations::invitation_endpoints())
         .collect()
 }

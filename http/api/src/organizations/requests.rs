@@ -52,7 +52,7 @@ pub struct CreateOrganizationRequest {
     /// Custom data, which members can read. Only a server sets it.
     #[garde(dive)]
     metadata: Option<Metadata>,
-    /// Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    /// Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
     /// Only a server sets them.
     #[garde(dive)]
     features: Option<Features>,
@@ -107,7 +107,7 @@ pub struct UpdateOrganizationRequest {
     #[serde(default, deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
-    /// Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    /// Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
     /// The list replaces the previous one. Only a server changes it.
     #[serde(default, deserialize_with = "json::clearable")]
     #[garde(dive)]

@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_http::call::Call;
-use janua_http::endpoint::{Endpoint, Limit, delete, get, post};
+use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Json};
 use janua_http::request::query::Query;
@@ -31,6 +31,9 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Look up the TXT record of a domain, which proves that the organization owns it",
             )
             .errors(&[Code::FeatureNotEnabled, Code::DomainNotVerified, Code::DomainTaken]),
+        patch("/organizations/{orgId}/domains/{domain}", WRITE, Limit::Api, update)
+            .describes("Turn joining by a verified domain on or off")
+            .errors(&[Code::FeatureNotEnabled, Code::DomainNotVerified]),
         delete("/organizations/{orgId}/domains/{domain}", WRITE, Limit::Api, remove)
             .describes("Remove a domain from an organization"),
     ]
@@ -49,6 +52,16 @@ pub struct DomainRequest {
     verified: Option<bool>,
 }
 
+/// Request to change a domain.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct UpdateDomainRequest {
+    /// True to let each user with a verified address in the domain join. The domain must be verified.
+    #[garde(required)]
+    #[schema(required = true, value_type = bool)]
+    auto_join: Option<bool>,
+}
+
 /// A domain of an organization, with the TXT record that verifies it.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -64,6 +77,8 @@ pub struct Domain {
     txt_value: String,
     /// True if the domain is verified, by its TXT record or by your backend.
     verified: bool,
+    /// True if each user with a verified address in the domain may join the organization.
+    auto_join: bool,
 }
 
 /// The domains of an organization.
@@ -84,6 +99,7 @@ impl From<single_sign_on::Domain> for Domain {
             domain: domain.domain,
             txt_value: domain.txt_value,
             verified: domain.verified.is_some(),
+            auto_join: domain.allows_joining,
         }
     }
 }
@@ -106,6 +122,13 @@ async fn create(call: Call, Json(body): Json<DomainRequest>) -> Result<Created<D
 async fn verify(call: Call, _: Empty) -> Result<Data<Domain>, Error> {
     let domain: String = call.parameter("domain")?;
     Ok(Data(Domains::of(call.tenant()?).verify(&call.context(), &domain).await?.into()))
+}
+
+async fn update(call: Call, Json(body): Json<UpdateDomainRequest>) -> Result<Data<Domain>, Error> {
+    let domain: String = call.parameter("domain")?;
+    let allows_joining = body.auto_join.unwrap_or_default();
+    let domains = Domains::of(call.tenant()?);
+    Ok(Data(domains.set_joining(&call.context(), &domain, allows_joining).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {

@@ -24,6 +24,7 @@ const SERVER_SCOPES = [
   { id: 'users:support', name: t('Help users to sign in'), privileged: false },
   { id: 'users:impersonate', name: t('Impersonate users'), privileged: true },
   { id: 'provider_tokens:read', name: t('Read the tokens of providers'), privileged: true },
+  { id: 'audit:write', name: t('Record events of your product'), privileged: false },
   { id: 'tenant:read', name: t('View settings'), privileged: false },
   { id: 'tenant:write', name: t('Change settings'), privileged: true },
   { id: 'clients:read', name: t('View applications'), privileged: false },

@@ -88,6 +88,7 @@ function useWebhookFields() {
   const patterns = [...new Set(types.map(({ type }) => type.replace(/\..*/, '.*')))].sort();
   const choices = [
     { value: '*', label: t('All events') },
+    { value: 'app.*', label: 'app.*', hint: t('Events of your product') },
     ...patterns.map((value) => ({ value, label: value })),
     ...types
       .map(({ type, description }) => ({ value: type, label: type, hint: description }))

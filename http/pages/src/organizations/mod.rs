@@ -4,7 +4,9 @@
 //! meantime.
 
 mod audit;
+mod domains;
 mod invitees;
+pub(crate) mod joining;
 mod member;
 pub mod members;
 pub mod permissions;
@@ -55,6 +57,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     endpoints.extend(endpoints_of::<member::MemberForm>());
     endpoints.extend(endpoints_of::<roles::RoleForm>());
     endpoints.extend(endpoints_of::<settings::SettingsForm>());
+    endpoints.extend(endpoints_of::<domains::DomainsForm>());
     // Like `POST /audit/events`, the page refuses an impersonated session.
     endpoints.extend(endpoints_of::<audit::AuditForm>().map(|one| one.with_impersonation(false)));
     endpoints
@@ -77,6 +80,7 @@ struct OrganizationsPage<'a> {
     page: &'a Frame,
     done: Option<&'a str>,
     organizations: Vec<OrganizationRow>,
+    offer: Option<joining::Offer>,
     /// True if the visitor may create organizations.
     creates: bool,
     /// Name in the form for a new organization.
@@ -102,7 +106,7 @@ pub struct OrganizationsForm {
     form_token: String,
     /// Id of the organization.
     organization: String,
-    /// Action: `create`, `switch`, `leave`, or `verify` to send a verification mail.
+    /// Action: `create`, `join`, `switch`, `leave`, or `verify` to send a verification mail.
     action: String,
     /// Name of a new organization.
     name: String,
@@ -113,6 +117,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let t = &page.frame.t;
     let done = parameter(&call.query, "done").map(|done| match done.as_str() {
         "left" => t.organization_left.as_str(),
+        "joined" => t.organization_joined.as_str(),
         "deleted" => t.organization_deleted.as_str(),
         _ => t.organization_selected.as_str(),
     });
@@ -126,6 +131,10 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
             let status = add_error(&mut page, error)?;
             render(&page, &call, status, None, &form.name).await
         }
+        Err(error) if form.action == "join" => {
+            let status = joining::add_error(&mut page, error)?;
+            render(&page, &call, status, None, "").await
+        }
         changed => changed.map(Raw),
     }
 }
@@ -138,6 +147,11 @@ async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Resul
         let id = create(call, &form.name).await?;
         page.choose(id);
         return page.go_to_with(members::PATH, &format!("organization={id}&done=created"));
+    }
+    if form.action == "join" {
+        let id = joining::join(call, &form.organization).await?;
+        page.choose(id);
+        return page.go_to_with(PATH, "done=joined");
     }
     let organization = organization_id(&form.organization)?;
     if form.action == "verify" {
@@ -190,7 +204,10 @@ async fn render(
         });
     }
     let creates = Organizations::of(&page.owner).allows_creation(caller).await?;
-    page.show(status, &OrganizationsPage { page: &page.frame, done, organizations, creates, new })
+    let offer = joining::find(page, call).await?;
+    let template =
+        OrganizationsPage { page: &page.frame, done, organizations, offer, creates, new };
+    page.show(status, &template)
 }
 
 /// Reads the organizations of the caller.

@@ -115,7 +115,9 @@ impl<'a> RelevantPermissions<'a> {
             if APPLICATION_RESOURCES.contains(&resource) {
                 return named.iter().any(|one| one.covers(permission));
             }
-            Feature::ALL.into_iter().all(|one| one.name() != resource || features.allows(one))
+            [Feature::Scim, Feature::EventDelivery]
+                .into_iter()
+                .all(|one| one.name() != resource || features.allows(one))
         };
         let predefined = known.predefined.into_iter().map(|one| one.permission);
         Ok(Self {

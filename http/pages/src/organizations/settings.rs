@@ -10,7 +10,7 @@ use janua_http::types::fields::{
 };
 use janua_identity::organizations::{Lockout, Organizations};
 use janua_identity::pictures::Pictures;
-use janua_identity::single_sign_on::Connections;
+use janua_identity::single_sign_on::{self, Connections};
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
@@ -56,6 +56,8 @@ struct OrganizationSettings<'a> {
     connections: Vec<ConnectionRow>,
     /// Address of the page with the directory and the roles of groups.
     groups: String,
+    /// Address of the page with the domains, if the organization has any or may add one.
+    domains: Option<String>,
     deletes: bool,
     /// URL of a new setup link, which the page shows once.
     setup_link: Option<Secret>,
@@ -221,6 +223,9 @@ impl<'a> OrganizationSettings<'a> {
         let connections =
             Connections::of(&page.owner).list(organization.id, &PageRequest::all()).await?.items;
         let features = Organizations::of(&page.owner).features(&selected.context(CONNECT)).await?;
+        let domains = single_sign_on::Domains::of(&page.owner);
+        let shows_domains = features.allows(Features::WITH_DOMAINS)
+            || !domains.list(organization.id, &PageRequest::all()).await?.items.is_empty();
         Ok(Self {
             page: &selected.page.frame,
             tabs: selected.tabs(PATH),
@@ -232,10 +237,11 @@ impl<'a> OrganizationSettings<'a> {
                 .map(|done| if done == "logo" { &*t.logo_saved } else { &*t.settings_saved }),
             changes_settings: selected.allows(WRITE),
             is_owner: selected.is_owner,
-            creates_links: features.allows(Features::WITH_DOMAINS),
+            creates_links: features.allows(Features::WITH_SETUP_LINKS),
             is_directory_only: !features.allows(Feature::Sso) && connections.is_empty(),
             connections: connections.iter().map(|one| ConnectionRow::of(page, one)).collect(),
             groups: selected.address(GROUPS_PATH, ""),
+            domains: shows_domains.then(|| selected.address(super::domains::PATH, "")),
             deletes: selected.allows(DELETE),
             setup_link: None,
             fields,

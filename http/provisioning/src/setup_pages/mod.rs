@@ -329,7 +329,7 @@ async fn render(
 ) -> Result<Raw, Error> {
     let frame = &page.frame;
     let t = &page.frame.t.setup;
-    if !setup.features.allows(Features::WITH_DOMAINS) {
+    if !setup.features.allows(Features::WITH_SETUP_LINKS) {
         let text = form_errors::text(&Code::FeatureNotEnabled.into(), frame).unwrap_or_default();
         return page
             .show(StatusCode::FORBIDDEN, &Notice::new(frame, &t.unavailable_title, [&*text]));

@@ -89,6 +89,15 @@ where
     Ok(object.map(|Object(value)| value))
 }
 
+/// Like [`object`], for a list of structs.
+pub fn objects<'de, D, T>(json: D) -> Result<Vec<T>, D::Error>
+where
+    D: Deserializer<'de>,
+    T: Deserialize<'de>,
+{
+    Ok(Vec::<Object<T>>::deserialize(json)?.into_iter().map(|Object(value)| value).collect())
+}
+
 /// Deserializer for optional fields that have a default. `null` is equal to an absent field. Use it
 /// with `deserialize_with`.
 pub fn or_default<'de, D, T>(json: D) -> Result<T, D::Error>

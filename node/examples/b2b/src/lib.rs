@@ -7,7 +7,7 @@ use axum::extract::{Form, Path, State};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use axum::{Router, http::StatusCode};
-use janua::api::{Member, NewInvitation, Role, json};
+use janua::api::{Member, NewEvent, NewInvitation, Role, json};
 use janua::{ApiError, Caller, Node, Session, SessionOrganization};
 use serde::Deserialize;
 
@@ -105,7 +105,9 @@ async fn create_project(all: State<Projects>, session: Session, form: Form<Field
         return Err(Problem(StatusCode::BAD_REQUEST, "A name has 1 to 80 characters.".into()));
     }
     let project = Project { name: form.0.name, lead: Some(session.user.clone()) };
+    let event = NewEvent::of_type("project.created").detail("name", project.name.as_str());
     all.with(&organization.id, |projects| projects.push(project));
+    session.record_event(event).await?;
     Ok(Redirect::to("/projects"))
 }
 

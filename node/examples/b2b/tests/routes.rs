@@ -59,6 +59,8 @@ async fn a_viewer_sees_projects_but_creates_none() -> Outcome {
     assert_eq!(trellis.post(&viewer, "/projects", "name=Gemini").await?, 403);
     let (_, page) = trellis.get(&viewer, "/projects").await?;
     assert!(page.contains("Apollo") && !page.contains("Gemini"));
+    let recorded = trellis.janua.tenant("default").audit_log().event_type("app.*").all().await?;
+    assert_eq!((recorded.len(), recorded[0].user_id.as_ref()), (1, Some(&trellis.ada.id)));
     Ok(())
 }
 

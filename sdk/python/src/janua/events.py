@@ -89,6 +89,7 @@ if TYPE_CHECKING:
                 "organization.connection_expiring",
                 "organization.domain_added",
                 "organization.domain_verified",
+                "organization.domain_updated",
                 "organization.domain_removed",
                 "tenant.move_started",
                 "tenant.move_cancelled",

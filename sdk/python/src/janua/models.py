@@ -545,6 +545,8 @@ class Discovered(Model):
 class Domain(Model):
     """A domain of an organization, with the TXT record that verifies it."""
 
+    auto_join: bool = Field(..., alias="autoJoin")
+    """True if each user with a verified address in the domain may join the organization."""
     domain: str
     """Email domain of the organization. Subdomains are separate domains."""
     txt_name: str = Field(..., alias="txtName")
@@ -637,6 +639,7 @@ class Event(Model):
             "organization.connection_expiring",
             "organization.domain_added",
             "organization.domain_verified",
+            "organization.domain_updated",
             "organization.domain_removed",
             "tenant.move_started",
             "tenant.move_cancelled",
@@ -1030,6 +1033,24 @@ class InvitingOrganization(Model):
     """Display name of the organization."""
     slug: str
     """Name of the organization in URLs, unique in the tenant."""
+
+
+class JoinableOrganization(Model):
+    """An organization that a user may join."""
+
+    id: str
+    """Unique id of the organization."""
+    logo: str | None = Field(...)
+    """URL of the organization's logo; `null` if none is set."""
+    name: str
+    """Display name of the organization."""
+
+
+class JoinableOrganizations(Model):
+    """The organizations that a user may join."""
+
+    organizations: list[JoinableOrganization]
+    """At most one organization, because a verified domain belongs to one."""
 
 
 class KnownDevice(Model):
@@ -1599,6 +1620,20 @@ class Ready(Model):
     Problems that the operator has to correct while the node continues to serve. Absent if there
     are none.
     """
+
+
+class RecordedEvent(Model):
+    """A recorded event."""
+
+    id: str
+    """Unique id of the event."""
+
+
+class RecordedEvents(Model):
+    """The recorded events."""
+
+    events: list[RecordedEvent]
+    """The events, in the order of the request."""
 
 
 class RecoveryKey(Model):
@@ -2209,7 +2244,7 @@ class Organizations1(Model):
     """Callers who may create organizations: `anyone` (the default), or only your backend (`servers`)."""
     max_members: int | None = Field(..., alias="maxMembers")
     """First `maxMembers` of a new organization; `null` for no limit."""
-    self_service: list[Literal["sso", "scim", "webhooks"] | str] = Field(..., alias="selfService")
+    self_service: list[Literal["sso", "scim", "webhooks", "domains"] | str] = Field(..., alias="selfService")
     """Features that members of every organization may set up."""
     storage_quota: int = Field(..., alias="storageQuota")
     """Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default."""

@@ -449,6 +449,7 @@ class CreateApiKeyRequest(TypedDict):
                 "api_keys:read",
                 "api_keys:write",
                 "audit:read",
+                "audit:write",
                 "billing:read",
                 "billing:write",
                 "campaigns:read",
@@ -691,6 +692,7 @@ class CreateWebhookRequest(TypedDict):
             "organization.connection_expiring",
             "organization.domain_added",
             "organization.domain_verified",
+            "organization.domain_updated",
             "organization.domain_removed",
             "tenant.move_started",
             "tenant.move_cancelled",
@@ -852,6 +854,17 @@ class DomainRequest(TypedDict):
     """Email domain of the organization. Subdomains are separate domains."""
     verified: NotRequired[bool | None]
     """True to verify the domain without a TXT record. It needs a secret key."""
+
+
+class EventTarget(TypedDict):
+    """The object of an action in your product."""
+
+    id: NotRequired[str | None]
+    """Id of the object in your product."""
+    name: NotRequired[str | None]
+    """Name of the object, which the audit page shows."""
+    type: NotRequired[str | None]
+    """Type of the object."""
 
 
 class ExchangeRequest(TypedDict):
@@ -1122,6 +1135,22 @@ class MoveTenantRequest(TypedDict):
     """The target. The tenant's present shard cancels a move."""
 
 
+class NewEvent(TypedDict):
+    """An event of your product."""
+
+    details: NotRequired[dict[str, Any] | None]
+    """Further values, which cannot be erased either. `actor`, `id`, `target` and `userId` are reserved."""
+    ip_address: NotRequired[str | None]
+    """IP address of the user. The organization can read it."""
+    target: NotRequired[EventTarget | None]
+    type: str
+    """Type of the event. Janua stores it with the prefix `app.`."""
+    user_agent: NotRequired[str | None]
+    """User agent of the user."""
+    user_id: NotRequired[str | None]
+    """Id of the user who has acted."""
+
+
 class PasswordAndCodeRequest(TypedDict):
     """Request that confirms the password and a second-factor code."""
 
@@ -1175,6 +1204,13 @@ class PreviewClaimsRequest(TypedDict):
     """
     user_id: str
     """Id of the user for whom the claims are evaluated."""
+
+
+class RecordEventsRequest(TypedDict):
+    """Request to record events."""
+
+    events: list[NewEvent]
+    """The events, each of at most 4 KiB."""
 
 
 class RefreshTokenRequest(TypedDict):
@@ -1633,7 +1669,7 @@ class Organizations(TypedDict):
     """Callers who may create organizations: `anyone` (the default), or only your backend (`servers`)."""
     max_members: NotRequired[int | None]
     """First `maxMembers` of a new organization; `null` for no limit."""
-    self_service: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
+    self_service: NotRequired[list[Literal["sso", "scim", "webhooks", "domains"] | str] | None]
     """Features that members of every organization may set up."""
     storage_quota: NotRequired[int | None]
     """Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default."""
@@ -1879,6 +1915,7 @@ class UpdateApiKeyRequest(TypedDict):
                 "api_keys:read",
                 "api_keys:write",
                 "audit:read",
+                "audit:write",
                 "billing:read",
                 "billing:write",
                 "campaigns:read",
@@ -1920,6 +1957,13 @@ class UpdateApiKeyRequest(TypedDict):
     """Permissions of a secret key. They replace the previous ones."""
 
 
+class UpdateDomainRequest(TypedDict):
+    """Request to change a domain."""
+
+    auto_join: bool
+    """True to let each user with a verified address in the domain join. The domain must be verified."""
+
+
 class UpdateGroupRequest(TypedDict):
     """Changes of a group: absent fields stay unchanged."""
 
@@ -1945,7 +1989,7 @@ class UpdateOrganizationRequest(TypedDict):
     """Id in the tenant's application, unique in the tenant. Only a server changes it."""
     features: NotRequired[list[str] | None]
     """
-    Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
     The list replaces the previous one. Only a server changes it.
     """
     logo: NotRequired[str | None]
@@ -2180,6 +2224,7 @@ class UpdateWebhookRequest(TypedDict):
                 "organization.connection_expiring",
                 "organization.domain_added",
                 "organization.domain_verified",
+                "organization.domain_updated",
                 "organization.domain_removed",
                 "tenant.move_started",
                 "tenant.move_cancelled",
@@ -3166,7 +3211,7 @@ class CreateOrganizationRequest(TypedDict):
     """Id in the tenant's application, unique in the tenant. Only a server sets it."""
     features: NotRequired[list[str] | None]
     """
-    Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
     Only a server sets them.
     """
     logo: NotRequired[str | None]
@@ -3368,7 +3413,7 @@ class OrganizationLine(TypedDict):
     """Id in the tenant's application, unique in the tenant. Only a server changes it."""
     features: NotRequired[list[str] | None]
     """
-    Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+    Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
     The list replaces the previous one. Only a server changes it.
     """
     former_id: str

@@ -21,6 +21,11 @@ roles:
     name: Accountant
     description: Sees projects and billing
     permissions: [organizations:read, members:read, roles:read, projects:view, billing:read]
+texts:
+  en:
+    texts:
+      audit.app.project.created: "{user} created the project {target}"
+      audit.app.project.finished: "{user} finished the project {target}"
 webhooks:
   trellis:
     url: http://localhost:4000/webhooks

@@ -13,12 +13,15 @@ export function count() {
 }
 
 export function create(organizationId, name, lead) {
-  list(organizationId).unshift(newProject(name, lead));
+  const project = newProject(name, lead);
+  list(organizationId).unshift(project);
+  return project;
 }
 
 export function finish(organizationId, projectId) {
   const project = list(organizationId).find(({ id }) => id === projectId);
   if (project) project.isFinished = true;
+  return project;
 }
 
 export function removeLead(organizationId, userId) {

@@ -33,15 +33,17 @@ app.get('/projects', requireAuth('projects:view'), ({ visitor }, response) => {
   response.send(pages.projects(visitor.organization, projects.list(visitor.organization.id), may));
 });
 
-app.post('/projects', requireAuth('projects:create'), sameOrganization, ({ visitor, body }, response) => {
+app.post('/projects', requireAuth('projects:create'), sameOrganization, async ({ visitor, body }, response) => {
   const name = String(body?.name ?? '').trim();
   if (!name || name.length > 80) return response.status(400).send(pages.problem('A name has 1 to 80 characters.'));
-  projects.create(visitor.organization.id, name, visitor.user);
+  const { id } = projects.create(visitor.organization.id, name, visitor.user);
+  await visitor.recordEvent({ type: 'project.created', target: { type: 'project', id, name } });
   response.redirect(303, '/projects');
 });
 
-app.post('/projects/:id/finish', requireAuth('projects:finish'), sameOrganization, ({ visitor, params }, response) => {
-  projects.finish(visitor.organization.id, params.id);
+app.post('/projects/:id/finish', requireAuth('projects:finish'), sameOrganization, async ({ visitor, params }, response) => {
+  const project = projects.finish(visitor.organization.id, params.id);
+  if (project) await visitor.recordEvent({ type: 'project.finished', target: { type: 'project', id: project.id, name: project.name } });
   response.redirect(303, '/projects');
 });
 

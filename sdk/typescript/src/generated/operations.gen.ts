@@ -165,6 +165,7 @@ export interface Operations {
   'GET /users/me/groups': { input: types.GetUsersMeGroupsData; output: types.GetUsersMeGroupsResponse };
   'GET /users/me/identities': { input: types.GetUsersMeIdentitiesData; output: types.GetUsersMeIdentitiesResponse };
   'GET /users/me/invitations': { input: types.GetUsersMeInvitationsData; output: types.GetUsersMeInvitationsResponse };
+  'GET /users/me/joinable-organizations': { input: types.GetUsersMeJoinableOrganizationsData; output: types.GetUsersMeJoinableOrganizationsResponse };
   'GET /users/me/mfa': { input: types.GetUsersMeMfaData; output: types.GetUsersMeMfaResponse };
   'GET /users/{userId}': { input: types.GetUsersUserIdData; output: types.GetUsersUserIdResponse };
   'GET /users/{userId}/access-keys': { input: types.GetUsersUserIdAccessKeysData; output: types.GetUsersUserIdAccessKeysResponse };
@@ -193,6 +194,7 @@ export interface Operations {
   'PATCH /ldap-connections/{ldapId}': { input: types.PatchLdapConnectionsLdapIdData; output: types.PatchLdapConnectionsLdapIdResponse };
   'PATCH /organizations/{orgId}': { input: types.PatchOrganizationsOrgIdData; output: types.PatchOrganizationsOrgIdResponse };
   'PATCH /organizations/{orgId}/connections/{connectionId}': { input: types.PatchOrganizationsOrgIdConnectionsConnectionIdData; output: types.PatchOrganizationsOrgIdConnectionsConnectionIdResponse };
+  'PATCH /organizations/{orgId}/domains/{domain}': { input: types.PatchOrganizationsOrgIdDomainsDomainData; output: types.PatchOrganizationsOrgIdDomainsDomainResponse };
   'PATCH /passkeys/{credentialId}': { input: types.PatchPasskeysCredentialIdData; output: types.PatchPasskeysCredentialIdResponse };
   'PATCH /permissions/{permissionId}': { input: types.PatchPermissionsPermissionIdData; output: types.PatchPermissionsPermissionIdResponse };
   'PATCH /resource-servers/{resourceServerId}': { input: types.PatchResourceServersResourceServerIdData; output: types.PatchResourceServersResourceServerIdResponse };
@@ -278,8 +280,10 @@ export interface Operations {
   'POST /organizations/{orgId}/connections': { input: types.PostOrganizationsOrgIdConnectionsData; output: types.PostOrganizationsOrgIdConnectionsResponse };
   'POST /organizations/{orgId}/domains': { input: types.PostOrganizationsOrgIdDomainsData; output: types.PostOrganizationsOrgIdDomainsResponse };
   'POST /organizations/{orgId}/domains/{domain}/verify': { input: types.PostOrganizationsOrgIdDomainsDomainVerifyData; output: types.PostOrganizationsOrgIdDomainsDomainVerifyResponse };
+  'POST /organizations/{orgId}/events': { input: types.PostOrganizationsOrgIdEventsData; output: types.PostOrganizationsOrgIdEventsResponse };
   'POST /organizations/{orgId}/invites': { input: types.PostOrganizationsOrgIdInvitesData; output: types.PostOrganizationsOrgIdInvitesResponse };
   'POST /organizations/{orgId}/invites/{inviteId}/resend': { input: types.PostOrganizationsOrgIdInvitesInviteIdResendData; output: types.PostOrganizationsOrgIdInvitesInviteIdResendResponse };
+  'POST /organizations/{orgId}/join': { input: types.PostOrganizationsOrgIdJoinData; output: types.PostOrganizationsOrgIdJoinResponse };
   'POST /organizations/{orgId}/leave': { input: types.PostOrganizationsOrgIdLeaveData; output: types.PostOrganizationsOrgIdLeaveResponse };
   'POST /organizations/{orgId}/members': { input: types.PostOrganizationsOrgIdMembersData; output: types.PostOrganizationsOrgIdMembersResponse };
   'POST /organizations/{orgId}/members/{userId}/role': { input: types.PostOrganizationsOrgIdMembersUserIdRoleData; output: types.PostOrganizationsOrgIdMembersUserIdRoleResponse };

@@ -790,11 +790,11 @@ export type BeginRestoreRequest = {
 };
 
 /**
- * Authorization response that the page has received.
+ * Authorization response that the provider sent to the page.
  */
 export type CallbackRequest = {
     /**
-     * The parameter `code` that your page has received, from Janua or directly from the provider.
+     * Authorization code that the provider has sent to your page.
      */
     code: string;
     /**
@@ -811,9 +811,9 @@ export type CallbackRequest = {
      */
     iss?: string | null;
     /**
-     * The parameter `state` that your page has received with the code. Required if there was one.
+     * The parameter `state` that the provider has sent with the code.
      */
-    state?: string | null;
+    state: string;
 };
 
 /**
@@ -2248,10 +2248,6 @@ export type ConfigureRequest = {
              */
             privacyUrl?: string | null;
             /**
-             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
-             */
-            stylesheetUrl?: string | null;
-            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -2383,10 +2379,6 @@ export type ConfigureRequest = {
                  */
                 keyId?: string | null;
                 /**
-                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
-                 */
-                nativeClientIds?: Array<string> | null;
-                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null;
@@ -2452,7 +2444,7 @@ export type ConfigureRequest = {
             /**
              * Features that members of every organization may set up.
              */
-            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks' | 'domains'> | null;
             /**
              * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
              */
@@ -2573,23 +2565,6 @@ export type ConfigureRequest = {
          */
         webauthn?: {
             /**
-             * Your Android apps that may use passkeys.
-             */
-            androidApps?: Array<{
-                /**
-                 * Application id of the app.
-                 */
-                packageName: string;
-                /**
-                 * SHA-256 fingerprints of its signing certificates.
-                 */
-                sha256Fingerprints: Array<string>;
-            }> | null;
-            /**
-             * Your Apple apps that may use passkeys, each as team id and bundle id.
-             */
-            appleAppIds?: Array<string> | null;
-            /**
              * Origins of the pages that may use passkeys.
              */
             origins?: Array<string> | null;
@@ -2654,7 +2629,7 @@ export type ConfirmLoginRequest = {
  */
 export type ConfirmPhoneRequest = {
     /**
-     * Six-digit code from the text message, in the digits of any script. It is valid for ten minutes.
+     * Six-digit code from the text message. It is valid for ten minutes.
      */
     code: string;
 };
@@ -2995,7 +2970,7 @@ export type CreateApiKeyRequest = {
     /**
      * Permissions of the key; only for secret keys.
      */
-    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'provider_tokens:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'provider_tokens:read' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'provider_tokens:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'audit:write' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'provider_tokens:read' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
     /**
      * Type of the key: `secret` for your backend, or `publishable` for browsers and mobile apps.
      */
@@ -3056,7 +3031,7 @@ export type CreateOrganizationRequest = {
      */
     externalId?: string | null;
     /**
-     * Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+     * Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
      * Only a server sets them.
      */
     features?: Array<string> | null;
@@ -3297,10 +3272,6 @@ export type CreateTenantRequest = {
              */
             privacyUrl?: string | null;
             /**
-             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
-             */
-            stylesheetUrl?: string | null;
-            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -3432,10 +3403,6 @@ export type CreateTenantRequest = {
                  */
                 keyId?: string | null;
                 /**
-                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
-                 */
-                nativeClientIds?: Array<string> | null;
-                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration?: 'open' | 'closed' | null;
@@ -3501,7 +3468,7 @@ export type CreateTenantRequest = {
             /**
              * Features that members of every organization may set up.
              */
-            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks' | 'domains'> | null;
             /**
              * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
              */
@@ -3621,23 +3588,6 @@ export type CreateTenantRequest = {
          * Configuration of passkeys.
          */
         webauthn?: {
-            /**
-             * Your Android apps that may use passkeys.
-             */
-            androidApps?: Array<{
-                /**
-                 * Application id of the app.
-                 */
-                packageName: string;
-                /**
-                 * SHA-256 fingerprints of its signing certificates.
-                 */
-                sha256Fingerprints: Array<string>;
-            }> | null;
-            /**
-             * Your Apple apps that may use passkeys, each as team id and bundle id.
-             */
-            appleAppIds?: Array<string> | null;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -3778,7 +3728,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'>;
+    events: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_updated' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted' | string>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -3991,10 +3941,6 @@ export type CurrentTenant = Tenant & {
              */
             privacyUrl: string;
             /**
-             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
-             */
-            stylesheetUrl: string;
-            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
@@ -4126,10 +4072,6 @@ export type CurrentTenant = Tenant & {
                  */
                 keyId: string;
                 /**
-                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
-                 */
-                nativeClientIds: Array<string>;
-                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null;
@@ -4195,7 +4137,7 @@ export type CurrentTenant = Tenant & {
             /**
              * Features that members of every organization may set up.
              */
-            selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            selfService: Array<'sso' | 'scim' | 'webhooks' | 'domains'>;
             /**
              * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
              */
@@ -4315,23 +4257,6 @@ export type CurrentTenant = Tenant & {
          * Configuration of passkeys.
          */
         webauthn: {
-            /**
-             * Your Android apps that may use passkeys.
-             */
-            androidApps: Array<{
-                /**
-                 * Application id of the app.
-                 */
-                packageName: string;
-                /**
-                 * SHA-256 fingerprints of its signing certificates.
-                 */
-                sha256Fingerprints: Array<string>;
-            }>;
-            /**
-             * Your Apple apps that may use passkeys, each as team id and bundle id.
-             */
-            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -4698,7 +4623,7 @@ export type DescribedType = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_updated' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted' | string;
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -4813,6 +4738,10 @@ export type Discovered = {
  * A domain of an organization, with the TXT record that verifies it.
  */
 export type Domain = {
+    /**
+     * True if each user with a verified address in the domain may join the organization.
+     */
+    autoJoin: boolean;
     /**
      * Email domain of the organization. Subdomains are separate domains.
      */
@@ -4943,6 +4872,24 @@ export type EventProof = {
 };
 
 /**
+ * The object of an action in your product.
+ */
+export type EventTarget = {
+    /**
+     * Id of the object in your product.
+     */
+    id?: string | null;
+    /**
+     * Name of the object, which the audit page shows.
+     */
+    name?: string | null;
+    /**
+     * Type of the object.
+     */
+    type?: string | null;
+};
+
+/**
  * The types of events.
  */
 export type EventTypes = {
@@ -5002,7 +4949,7 @@ export type Events = {
         /**
          * Type of the event, which determines the fields of `data.object`.
          */
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_updated' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted';
     }>;
     /**
      * True if there are more events now.
@@ -5698,32 +5645,6 @@ export type HostCertificates = {
 };
 
 /**
- * Request to log in with an ID token.
- */
-export type IdTokenRequest = {
-    /**
-     * The `deviceToken` of an earlier login on this device. An invalid token is ignored.
-     */
-    deviceToken?: string | null;
-    /**
-     * Given name for a new account, if the token has none. Apple gives it only to the app.
-     */
-    firstName?: string | null;
-    /**
-     * ID token from the provider's dialog.
-     */
-    idToken: string;
-    /**
-     * Family name for a new account, if the token has none.
-     */
-    lastName?: string | null;
-    /**
-     * The nonce as Janua has returned it, also if the token has its hash.
-     */
-    nonce: string;
-};
-
-/**
  * The identities of the user.
  */
 export type IdentityList = {
@@ -6206,6 +6127,34 @@ export type IssueScimTokenRequest = {
      * Seconds for which the present token remains valid; a day by default. 0 revokes it at once.
      */
     gracePeriod?: number | null;
+};
+
+/**
+ * An organization that a user may join.
+ */
+export type JoinableOrganization = {
+    /**
+     * Unique id of the organization.
+     */
+    id: string;
+    /**
+     * URL of the organization's logo; `null` if none is set.
+     */
+    logo: string | null;
+    /**
+     * Display name of the organization.
+     */
+    name: string;
+};
+
+/**
+ * The organizations that a user may join.
+ */
+export type JoinableOrganizations = {
+    /**
+     * At most one organization, because a verified domain belongs to one.
+     */
+    organizations: Array<JoinableOrganization>;
 };
 
 /**
@@ -6914,6 +6863,10 @@ export type LogInRequest = {
  */
 export type LogOutRequest = {
     /**
+     * The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh.
+     */
+    refreshKey?: string | null;
+    /**
      * Refresh token of the session to end. Without it, the session of the access token ends.
      */
     refreshToken?: string | null;
@@ -7273,17 +7226,48 @@ export type MoveTenantRequest = {
 };
 
 /**
- * The nonce of one native login.
+ * An event of your product.
  */
-export type NativeNonce = {
+export type NewEvent = {
     /**
-     * Time at which the nonce expires, after ten minutes.
+     * Further values, which cannot be erased either. `actor`, `id`, `target` and `userId` are reserved.
      */
-    expiresAt: string;
+    details?: {
+        [key: string]: unknown;
+    } | null;
     /**
-     * Value to pass to the provider's dialog, unchanged or as its SHA-256 in hexadecimal.
+     * IP address of the user. The organization can read it.
      */
-    nonce: string;
+    ipAddress?: string | null;
+    /**
+     * The object of the action. It cannot be erased, so it should hold no personal data.
+     */
+    target?: {
+        /**
+         * Id of the object in your product.
+         */
+        id?: string | null;
+        /**
+         * Name of the object, which the audit page shows.
+         */
+        name?: string | null;
+        /**
+         * Type of the object.
+         */
+        type?: string | null;
+    } | null;
+    /**
+     * Type of the event. Janua stores it with the prefix `app.`.
+     */
+    type: string;
+    /**
+     * User agent of the user.
+     */
+    userAgent?: string | null;
+    /**
+     * Id of the user who has acted.
+     */
+    userId?: string | null;
 };
 
 /**
@@ -7710,7 +7694,7 @@ export type OrganizationLine = {
      */
     externalId?: string | null;
     /**
-     * Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+     * Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
      * The list replaces the previous one. Only a server changes it.
      */
     features?: Array<string> | null;
@@ -8383,6 +8367,36 @@ export type Ready = {
 };
 
 /**
+ * Request to record events.
+ */
+export type RecordEventsRequest = {
+    /**
+     * The events, each of at most 4 KiB.
+     */
+    events: Array<NewEvent>;
+};
+
+/**
+ * A recorded event.
+ */
+export type RecordedEvent = {
+    /**
+     * Unique id of the event.
+     */
+    id: string;
+};
+
+/**
+ * The recorded events.
+ */
+export type RecordedEvents = {
+    /**
+     * The events, in the order of the request.
+     */
+    events: Array<RecordedEvent>;
+};
+
+/**
  * The recovery key that backups are encrypted to.
  */
 export type RecoveryKey = {
@@ -8401,7 +8415,7 @@ export type RecoveryKey = {
  */
 export type RefreshTokenRequest = {
     /**
-     * Latest refresh token of the session. The response has the next one. It works until that one is used.
+     * Latest refresh token of the session. It works once; the response has the next one.
      */
     refreshToken: string;
 };
@@ -10360,10 +10374,6 @@ export type Tenant = {
              */
             privacyUrl: string;
             /**
-             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
-             */
-            stylesheetUrl: string;
-            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
@@ -10495,10 +10505,6 @@ export type Tenant = {
                  */
                 keyId: string;
                 /**
-                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
-                 */
-                nativeClientIds: Array<string>;
-                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null;
@@ -10564,7 +10570,7 @@ export type Tenant = {
             /**
              * Features that members of every organization may set up.
              */
-            selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            selfService: Array<'sso' | 'scim' | 'webhooks' | 'domains'>;
             /**
              * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
              */
@@ -10684,23 +10690,6 @@ export type Tenant = {
          * Configuration of passkeys.
          */
         webauthn: {
-            /**
-             * Your Android apps that may use passkeys.
-             */
-            androidApps: Array<{
-                /**
-                 * Application id of the app.
-                 */
-                packageName: string;
-                /**
-                 * SHA-256 fingerprints of its signing certificates.
-                 */
-                sha256Fingerprints: Array<string>;
-            }>;
-            /**
-             * Your Apple apps that may use passkeys, each as team id and bundle id.
-             */
-            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -11029,10 +11018,6 @@ export type TenantWithKeys = {
              */
             privacyUrl: string;
             /**
-             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
-             */
-            stylesheetUrl: string;
-            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
@@ -11164,10 +11149,6 @@ export type TenantWithKeys = {
                  */
                 keyId: string;
                 /**
-                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
-                 */
-                nativeClientIds: Array<string>;
-                /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
                 registration: 'open' | 'closed' | null;
@@ -11233,7 +11214,7 @@ export type TenantWithKeys = {
             /**
              * Features that members of every organization may set up.
              */
-            selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            selfService: Array<'sso' | 'scim' | 'webhooks' | 'domains'>;
             /**
              * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
              */
@@ -11353,23 +11334,6 @@ export type TenantWithKeys = {
          * Configuration of passkeys.
          */
         webauthn: {
-            /**
-             * Your Android apps that may use passkeys.
-             */
-            androidApps: Array<{
-                /**
-                 * Application id of the app.
-                 */
-                packageName: string;
-                /**
-                 * SHA-256 fingerprints of its signing certificates.
-                 */
-                sha256Fingerprints: Array<string>;
-            }>;
-            /**
-             * Your Apple apps that may use passkeys, each as team id and bundle id.
-             */
-            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -11639,7 +11603,17 @@ export type UpdateApiKeyRequest = {
     /**
      * Permissions of a secret key. They replace the previous ones.
      */
-    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'provider_tokens:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'provider_tokens:read' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+    scopes?: Array<'*' | 'access_keys:*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'groups:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'provider_tokens:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'access_keys:read' | 'access_keys:write' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'audit:write' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'groups:read' | 'groups:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'provider_tokens:read' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:impersonate' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
+};
+
+/**
+ * Request to change a domain.
+ */
+export type UpdateDomainRequest = {
+    /**
+     * True to let each user with a verified address in the domain join. The domain must be verified.
+     */
+    autoJoin: boolean;
 };
 
 /**
@@ -11678,7 +11652,7 @@ export type UpdateOrganizationRequest = {
      */
     externalId?: string | null;
     /**
-     * Features of the organization's plan: `sso`, `scim`, `webhooks`, and up to 50 of your own, such as `app:reports`.
+     * Features of the organization's plan: `sso`, `scim`, `domains`, `webhooks`, and up to 50 of your own, such as `app:reports`.
      * The list replaces the previous one. Only a server changes it.
      */
     features?: Array<string> | null;
@@ -11984,7 +11958,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted'> | null;
+    events?: Array<'*' | 'access_key.*' | 'api_key.*' | 'auth.*' | 'client.*' | 'configuration.*' | 'grant.*' | 'group.*' | 'hook.*' | 'ldap.*' | 'mail.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'saml_certificate.*' | 'session.*' | 'tenant.*' | 'trusted_issuer.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_link_created' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'user.provider_token_read' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'user.terms_accepted' | 'user.impersonation_requested' | 'user.impersonation_started' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_resent' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'organization.role_mapping_changed' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_updated' | 'organization.domain_removed' | 'tenant.move_started' | 'tenant.move_cancelled' | 'tenant.moved' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.signed_out' | 'tenant.restored' | 'tenant.suspended' | 'tenant.reactivated' | 'tenant.resumed' | 'tenant.users_exported' | 'tenant.backed_up' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.reset' | 'user.mail_sent' | 'configuration.applied' | 'mail.failed' | 'organization.scim_token_revoked' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'ldap.connection_created' | 'ldap.connection_updated' | 'ldap.connection_deleted' | 'ldap.run_failed' | 'ldap.run_held' | 'ldap.run_confirmed' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'client.access_denied' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'trusted_issuer.created' | 'trusted_issuer.updated' | 'trusted_issuer.deleted' | 'saml_certificate.created' | 'saml_certificate.activated' | 'saml_certificate.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked' | 'access_key.created' | 'access_key.rotated' | 'access_key.revoked' | 'hook.created' | 'hook.updated' | 'hook.deleted' | string> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -12684,10 +12658,6 @@ export type ConfigureRequestWritable = {
              */
             privacyUrl?: string | null;
             /**
-             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
-             */
-            stylesheetUrl?: string | null;
-            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -12831,10 +12801,6 @@ export type ConfigureRequestWritable = {
                  */
                 keyId?: string | null;
                 /**
-                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
-                 */
-                nativeClientIds?: Array<string> | null;
-                /**
                  * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
                  */
                 privateKey?: string | null;
@@ -12904,7 +12870,7 @@ export type ConfigureRequestWritable = {
             /**
              * Features that members of every organization may set up.
              */
-            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks' | 'domains'> | null;
             /**
              * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
              */
@@ -13028,23 +12994,6 @@ export type ConfigureRequestWritable = {
          * Configuration of passkeys.
          */
         webauthn?: {
-            /**
-             * Your Android apps that may use passkeys.
-             */
-            androidApps?: Array<{
-                /**
-                 * Application id of the app.
-                 */
-                packageName: string;
-                /**
-                 * SHA-256 fingerprints of its signing certificates.
-                 */
-                sha256Fingerprints: Array<string>;
-            }> | null;
-            /**
-             * Your Apple apps that may use passkeys, each as team id and bundle id.
-             */
-            appleAppIds?: Array<string> | null;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -13149,10 +13098,6 @@ export type CreateTenantRequestWritable = {
              */
             privacyUrl?: string | null;
             /**
-             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
-             */
-            stylesheetUrl?: string | null;
-            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -13296,10 +13241,6 @@ export type CreateTenantRequestWritable = {
                  */
                 keyId?: string | null;
                 /**
-                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
-                 */
-                nativeClientIds?: Array<string> | null;
-                /**
                  * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
                  */
                 privateKey?: string | null;
@@ -13369,7 +13310,7 @@ export type CreateTenantRequestWritable = {
             /**
              * Features that members of every organization may set up.
              */
-            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks' | 'domains'> | null;
             /**
              * Maximum size of the records of an organization without its own quota, in bytes; 32 MiB by default.
              */
@@ -13494,23 +13435,6 @@ export type CreateTenantRequestWritable = {
          */
         webauthn?: {
             /**
-             * Your Android apps that may use passkeys.
-             */
-            androidApps?: Array<{
-                /**
-                 * Application id of the app.
-                 */
-                packageName: string;
-                /**
-                 * SHA-256 fingerprints of its signing certificates.
-                 */
-                sha256Fingerprints: Array<string>;
-            }> | null;
-            /**
-             * Your Apple apps that may use passkeys, each as team id and bundle id.
-             */
-            appleAppIds?: Array<string> | null;
-            /**
              * Origins of the pages that may use passkeys.
              */
             origins?: Array<string> | null;
@@ -13537,70 +13461,6 @@ export type CreateTenantRequestWritable = {
      */
     storageQuota?: number | null;
 };
-
-export type GetWellKnownAppleAppSiteAssociationData = {
-    body?: never;
-    path?: never;
-    query?: never;
-    url: '/.well-known/apple-app-site-association';
-};
-
-export type GetWellKnownAppleAppSiteAssociationResponses = {
-    /**
-     * Apple's file of associated domains.
-     */
-    200: {
-        /**
-         * The apps that may use the passkeys of the domain.
-         */
-        webcredentials: {
-            /**
-             * The setting `webauthn.appleAppIds`.
-             */
-            apps: Array<string>;
-        };
-    };
-};
-
-export type GetWellKnownAppleAppSiteAssociationResponse = GetWellKnownAppleAppSiteAssociationResponses[keyof GetWellKnownAppleAppSiteAssociationResponses];
-
-export type GetWellKnownAssetlinksJsonData = {
-    body?: never;
-    path?: never;
-    query?: never;
-    url: '/.well-known/assetlinks.json';
-};
-
-export type GetWellKnownAssetlinksJsonResponses = {
-    /**
-     * Success
-     */
-    200: Array<{
-        /**
-         * The permissions of the app.
-         */
-        relation: Array<string>;
-        /**
-         * An entry of the setting `webauthn.androidApps`.
-         */
-        target: {
-            /**
-             * Always `android_app`.
-             */
-            namespace: string;
-            /**
-             * Application id of the app.
-             */
-            package_name: string;
-            /**
-             * SHA-256 fingerprints of its signing certificates.
-             */
-            sha256_cert_fingerprints: Array<string>;
-        };
-    }>;
-};
-
-export type GetWellKnownAssetlinksJsonResponse = GetWellKnownAssetlinksJsonResponses[keyof GetWellKnownAssetlinksJsonResponses];
 
 export type GetWellKnownAuditKeysJsonData = {
     body?: never;
@@ -15689,30 +15549,6 @@ export type PostAuthOauthProviderCallbackResponses = {
 
 export type PostAuthOauthProviderCallbackResponse = PostAuthOauthProviderCallbackResponses[keyof PostAuthOauthProviderCallbackResponses];
 
-export type PostAuthOauthProviderIdTokenData = {
-    body: IdTokenRequest;
-    path: {
-        provider: string;
-    };
-    query?: never;
-    url: '/auth/oauth/{provider}/id-token';
-};
-
-export type PostAuthOauthProviderIdTokenResponses = {
-    /**
-     * Success
-     */
-    200: {
-        data: FederatedLogIn;
-        /**
-         * Always true: the request has succeeded.
-         */
-        success: boolean;
-    };
-};
-
-export type PostAuthOauthProviderIdTokenResponse = PostAuthOauthProviderIdTokenResponses[keyof PostAuthOauthProviderIdTokenResponses];
-
 export type PostAuthOauthProviderLinkData = {
     body: LinkProviderRequest;
     path: {
@@ -15736,30 +15572,6 @@ export type PostAuthOauthProviderLinkResponses = {
 };
 
 export type PostAuthOauthProviderLinkResponse = PostAuthOauthProviderLinkResponses[keyof PostAuthOauthProviderLinkResponses];
-
-export type PostAuthOauthProviderNonceData = {
-    body?: never;
-    path: {
-        provider: string;
-    };
-    query?: never;
-    url: '/auth/oauth/{provider}/nonce';
-};
-
-export type PostAuthOauthProviderNonceResponses = {
-    /**
-     * Success
-     */
-    200: {
-        data: NativeNonce;
-        /**
-         * Always true: the request has succeeded.
-         */
-        success: boolean;
-    };
-};
-
-export type PostAuthOauthProviderNonceResponse = PostAuthOauthProviderNonceResponses[keyof PostAuthOauthProviderNonceResponses];
 
 export type PostAuthPasskeysAuthenticateBeginData = {
     body?: BeginLogInRequest;
@@ -17730,6 +17542,31 @@ export type DeleteOrganizationsOrgIdDomainsDomainResponses = {
 
 export type DeleteOrganizationsOrgIdDomainsDomainResponse = DeleteOrganizationsOrgIdDomainsDomainResponses[keyof DeleteOrganizationsOrgIdDomainsDomainResponses];
 
+export type PatchOrganizationsOrgIdDomainsDomainData = {
+    body: UpdateDomainRequest;
+    path: {
+        orgId: string;
+        domain: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/domains/{domain}';
+};
+
+export type PatchOrganizationsOrgIdDomainsDomainResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Domain;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PatchOrganizationsOrgIdDomainsDomainResponse = PatchOrganizationsOrgIdDomainsDomainResponses[keyof PatchOrganizationsOrgIdDomainsDomainResponses];
+
 export type PostOrganizationsOrgIdDomainsDomainVerifyData = {
     body?: never;
     path: {
@@ -17754,6 +17591,30 @@ export type PostOrganizationsOrgIdDomainsDomainVerifyResponses = {
 };
 
 export type PostOrganizationsOrgIdDomainsDomainVerifyResponse = PostOrganizationsOrgIdDomainsDomainVerifyResponses[keyof PostOrganizationsOrgIdDomainsDomainVerifyResponses];
+
+export type PostOrganizationsOrgIdEventsData = {
+    body: RecordEventsRequest;
+    path: {
+        orgId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/events';
+};
+
+export type PostOrganizationsOrgIdEventsResponses = {
+    /**
+     * Created
+     */
+    201: {
+        data: RecordedEvents;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostOrganizationsOrgIdEventsResponse = PostOrganizationsOrgIdEventsResponses[keyof PostOrganizationsOrgIdEventsResponses];
 
 export type GetOrganizationsOrgIdInvitesData = {
     body?: never;
@@ -17877,6 +17738,30 @@ export type PostOrganizationsOrgIdInvitesInviteIdResendResponses = {
 };
 
 export type PostOrganizationsOrgIdInvitesInviteIdResendResponse = PostOrganizationsOrgIdInvitesInviteIdResendResponses[keyof PostOrganizationsOrgIdInvitesInviteIdResendResponses];
+
+export type PostOrganizationsOrgIdJoinData = {
+    body?: never;
+    path: {
+        orgId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/join';
+};
+
+export type PostOrganizationsOrgIdJoinResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: CreatedOrganization;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostOrganizationsOrgIdJoinResponse = PostOrganizationsOrgIdJoinResponses[keyof PostOrganizationsOrgIdJoinResponses];
 
 export type PostOrganizationsOrgIdLeaveData = {
     body?: never;
@@ -21025,6 +20910,28 @@ export type GetUsersMeInvitationsResponses = {
 };
 
 export type GetUsersMeInvitationsResponse = GetUsersMeInvitationsResponses[keyof GetUsersMeInvitationsResponses];
+
+export type GetUsersMeJoinableOrganizationsData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/users/me/joinable-organizations';
+};
+
+export type GetUsersMeJoinableOrganizationsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: JoinableOrganizations;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetUsersMeJoinableOrganizationsResponse = GetUsersMeJoinableOrganizationsResponses[keyof GetUsersMeJoinableOrganizationsResponses];
 
 export type GetUsersMeMfaData = {
     body?: never;

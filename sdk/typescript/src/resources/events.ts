@@ -59,6 +59,17 @@ export class Audit extends Resource {
   }
 
   /**
+   * Records 1 to 100 events of your product in the log of an organization, all or none.
+   *
+   * `POST /organizations/{orgId}/events` needs the permission `audit:write`.
+   * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+   * `organization_not_found`, `resource_not_found` or a common code.
+   */
+  record(orgId: string, events: Body<'POST /organizations/{orgId}/events'>['events'], options?: CallOptions) {
+    return this.request('POST /organizations/{orgId}/events', { path: { orgId }, body: { events } }, options);
+  }
+
+  /**
    * Verifies the hash chain on the server.
    *
    * `GET /audit/verify` needs the permission `audit:read`.

@@ -100,6 +100,27 @@ export class Organizations extends Resource {
   }
 
   /**
+   * Lists the organizations that the current user may join by the domain of their verified address.
+   *
+   * `GET /users/me/joinable-organizations` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions` or a common code.
+   */
+  joinable(options?: CallOptions) {
+    return this.request('GET /users/me/joinable-organizations', {}, options);
+  }
+
+  /**
+   * Joins an organization by the domain of the current user's verified address.
+   *
+   * `POST /organizations/{orgId}/join` needs the access token of a session.
+   * @throws JanuaError with `insufficient_permissions`, `sso_required`, `organization_not_found`, `resource_not_found`,
+   * `member_already_exists`, `member_limit_reached`, `email_domain_not_allowed` or a common code.
+   */
+  join(orgId: string, options?: CallOptions) {
+    return this.request('POST /organizations/{orgId}/join', { path: { orgId } }, options);
+  }
+
+  /**
    * Ends the current user's membership.
    *
    * `POST /organizations/{orgId}/leave` needs the access token of a session.
@@ -430,6 +451,23 @@ export class Domains extends Resource {
    */
   verify(orgId: string, domain: string, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/domains/{domain}/verify', { path: { orgId, domain } }, options);
+  }
+
+  /**
+   * Turns joining by a verified domain on or off.
+   *
+   * `PATCH /organizations/{orgId}/domains/{domain}` needs the permission `settings:write` in the organization.
+   * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+   * `sso_required`, `organization_not_found`, `resource_not_found`, `domain_not_verified` or a common code.
+   */
+  update(
+    orgId: string,
+    domain: string,
+    changes: Body<'PATCH /organizations/{orgId}/domains/{domain}'>,
+    options?: CallOptions,
+  ) {
+    const input = { path: { orgId, domain }, body: changes };
+    return this.request('PATCH /organizations/{orgId}/domains/{domain}', input, options);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { assertName, type PermissionContext } from '../permissions.js';
 
 const OPTIONS = ['group', 'feature', 'organizationId', 'resourceId'];
-const FEATURE = /^(sso|scim|webhooks|app:[a-z0-9_.-]{1,60})$/;
+const FEATURE = /^(sso|scim|domains|webhooks|app:[a-z0-9_.-]{1,60})$/;
 
 /** Conditions of a guard besides its permissions. All must hold. */
 export interface GuardOptions extends PermissionContext {
@@ -47,6 +47,6 @@ export function parseRequirement(required: unknown[]): Requirement {
 /** Rejects a name that no feature can have. */
 export function assertFeature(name: unknown): void {
   if (typeof name !== 'string' || !FEATURE.test(name)) {
-    throw new TypeError('A feature is sso, scim, webhooks, or app: with 1 to 60 of a-z0-9_.- as in app:reports');
+    throw new TypeError('A feature is sso, scim, domains, webhooks, or app: with 1 to 60 of a-z0-9_.- as in app:reports');
   }
 }

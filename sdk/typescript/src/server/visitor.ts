@@ -2,6 +2,7 @@ import { claimsOf } from '../claims.js';
 import type { JanuaClient } from '../client.js';
 import type { SessionUser } from '../elements/source.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
+import type { NewEvent } from '../generated/types.gen.js';
 import { localPath } from '../login.js';
 import { assertOnePermission, assertQuery, PermissionSet, requestPermissions } from '../permissions.js';
 import type { PermissionQuery } from '../permissions.js';
@@ -21,6 +22,9 @@ const RULES = ['mfa_required', 'sso_required', 'reauthentication_required', 'ip_
 
 /** Parameters of a login in which the user creates or chooses an organization. */
 const CHOICE = { page: 'continue', prompt: 'select_organization' };
+
+/** A visitor chooses the user agent, and must not be able to make an event too large with it. */
+const MAX_USER_AGENT = 256;
 
 /** The result of reading the cookies, the access token or the access key of a request. */
 export interface Authentication {
@@ -125,6 +129,23 @@ export class Visitor {
   loadPermissions(query: PermissionQuery = {}): Promise<PermissionSet> {
     assertQuery(query);
     return this.#loadPermissions(query);
+  }
+
+  /**
+   * Records an action of the user in the audit log of the session's organization, with the user's IP address and user
+   * agent. Returns the id of the event. `target` and `details` cannot be erased, so they should hold no personal data.
+   *
+   * @throws TypeError without a user in an organization. For an access key, use `audit.record` of a client with a key.
+   * @throws JanuaError if the event is invalid, or Janua is unavailable.
+   */
+  async recordEvent(event: Pick<NewEvent, 'type' | 'target' | 'details'>): Promise<string> {
+    const { user, organization } = this;
+    if (!user || !organization) throw new TypeError('recordEvent needs a user in an organization; add a guard');
+    const { ipAddress } = this.#visit.caller;
+    const userAgent = this.#request.headers.get('User-Agent')?.slice(0, MAX_USER_AGENT);
+    const recorded = { ...event, userId: user.id, ipAddress, userAgent };
+    const { events } = await this.client.audit.record(organization.id, [recorded]);
+    return events[0]!.id;
   }
 
   /**

@@ -70,7 +70,7 @@ fn features(
     hash: SecretHash,
 ) -> Result<Option<Features>, ApplyError> {
     let link = view.get::<SetupLink>((organization, hash))?.ok_or(Rejection::InvalidToken)?;
-    Ok(link.author.is_none().then_some(Features::WITH_DOMAINS))
+    Ok(link.author.is_none().then_some(Features::WITH_SETUP_LINKS))
 }
 
 fn withdraw(

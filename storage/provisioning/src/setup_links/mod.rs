@@ -181,7 +181,7 @@ impl Command for CreateSetupLink {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<SetupLink, ApplyError> {
         require_no_link(context)?;
         context.require_owner()?;
-        context.require_feature(Features::WITH_DOMAINS)?;
+        context.require_feature(Features::WITH_SETUP_LINKS)?;
         context.require_verified_email()?;
         let organization = context.organization()?.id;
         for link in context.list::<SetupLink>(organization)? {
@@ -241,7 +241,7 @@ impl Command for CompleteSetup {
             return Err(Rejection::InvalidToken.into());
         };
         let features = context.features()?;
-        features.require(Features::WITH_DOMAINS)?;
+        features.require(Features::WITH_SETUP_LINKS)?;
         let (found, payload) = OneTimeToken::find::<SetupToken>(context, token)?;
         found.consume(context, token)?;
         let key = (payload.organization, payload.connection);

@@ -70,6 +70,7 @@ pub(crate) static CORE: &[&Capability] = &[
     &configuration::CAPABILITY,
     &failures::CAPABILITY,
     &pictures::CAPABILITY,
+    &crate::features::audit::CAPABILITY,
     #[cfg(test)]
     &crate::testing::CAPABILITY,
 ];

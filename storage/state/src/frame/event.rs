@@ -39,6 +39,16 @@ pub enum Detail {
     Personal(Personal),
     /// A list of names or ids.
     List(Vec<String>),
+    /// A value of the product, as canonical JSON (RFC 8785). No rule reads it.
+    Json(String),
+}
+
+impl Detail {
+    /// Converts any JSON value.
+    pub fn json(value: &serde_json::Value) -> Self {
+        // Only a number that is not finite has no canonical form, and a `Value` has none.
+        Self::Json(serde_json_canonicalizer::to_string(value).unwrap_or_default())
+    }
 }
 
 impl From<&str> for Detail {
@@ -147,6 +157,8 @@ pub struct PendingEvent {
     pub snapshot: Option<Snapshot>,
     /// True if the event has the address and the user agent of the request.
     pub has_origin: bool,
+    /// For an event of the product, the name and the origin that replace those of the type and the request.
+    pub of_product: Option<(String, Origin)>,
 }
 
 impl PendingEvent {
@@ -159,6 +171,7 @@ impl PendingEvent {
             details: Vec::new(),
             snapshot: None,
             has_origin: true,
+            of_product: None,
         }
     }
 

@@ -41,6 +41,28 @@ pub fn matches(pattern: &str, name: &str) -> bool {
     pattern == "*" || pattern == name || pattern.strip_suffix(".*").is_some_and(is_in)
 }
 
+/// The pattern of all events that a product records itself. No capability declares such a type.
+pub const OF_PRODUCT: &str = "app.*";
+
+/// The start of their names.
+pub const PRODUCT_PREFIX: &str = "app.";
+
+/// Maximum length of such a name after its prefix.
+pub const MAX_PRODUCT_TYPE: usize = 100;
+
+/// True if an event of the product can have this name, such as `app.invoice.paid`.
+pub fn is_product_name(name: &str) -> bool {
+    let is_allowed = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'.');
+    name.strip_prefix(PRODUCT_PREFIX).is_some_and(|rest| {
+        (1..=MAX_PRODUCT_TYPE).contains(&rest.len()) && rest.bytes().all(is_allowed)
+    })
+}
+
+/// True for such a name, and for a pattern over them, such as `app.*` or `app.invoice.*`.
+pub fn is_product_pattern(pattern: &str) -> bool {
+    pattern == OF_PRODUCT || is_product_name(pattern.strip_suffix(".*").unwrap_or(pattern))
+}
+
 /// A detail of events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct DetailType {

@@ -17,6 +17,8 @@ named_enum! {
         Scim = "scim",
         #[serde(rename = "webhooks")]
         EventDelivery = "webhooks",
+        /// Domains, by which colleagues can join.
+        Domains = "domains",
     }
 }
 
@@ -31,8 +33,11 @@ impl Feature {
 pub struct Features(u8);
 
 impl Features {
-    /// The features that include domains and setup links.
-    pub const WITH_DOMAINS: Self = Self(Feature::Sso.bit() | Feature::Scim.bit());
+    /// The features that include setup links.
+    pub const WITH_SETUP_LINKS: Self = Self(Feature::Sso.bit() | Feature::Scim.bit());
+
+    /// The features that include domains and the role mapping.
+    pub const WITH_DOMAINS: Self = Self(Self::WITH_SETUP_LINKS.0 | Feature::Domains.bit());
 
     /// The set of all features.
     pub fn all() -> Self {
@@ -95,7 +100,9 @@ pub struct GrantedFeatures<Text = String> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidFeatures {
     /// The name at this index is invalid.
-    #[error("must be sso, scim, webhooks, or app: and 1 to {MAX_PRODUCT_NAME} of a-z0-9_.-")]
+    #[error(
+        "must be sso, scim, domains, webhooks, or app: and 1 to {MAX_PRODUCT_NAME} of a-z0-9_.-"
+    )]
     Name(usize),
     /// The list has too many features of the product.
     #[error("must have at most {MAX_PRODUCT_FEATURES} names that begin with app:")]

@@ -43,8 +43,12 @@ pub const IMPERSONATE_USERS: Permission = Permission::new("users:impersonate");
 /// Permits the use of any user's access token at a provider.
 pub const READ_PROVIDER_TOKENS: Permission = Permission::new("provider_tokens:read");
 
+/// Permits the recording of the product's own events.
+pub const WRITE_EVENTS: Permission = Permission::new("audit:write");
+
 /// The permissions of the core that only servers hold.
-static OF_SERVERS: [Permission; 5] = [
+static OF_SERVERS: [Permission; 6] = [
+    WRITE_EVENTS,
     SUPPORT_USERS,
     IMPERSONATE_USERS,
     READ_PROVIDER_TOKENS,

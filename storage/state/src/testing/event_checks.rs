@@ -101,6 +101,9 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
 }
 
 fn check_details(event: &Event) {
+    if crate::frame::event_type::is_product_name(&event.name) {
+        return;
+    }
     let event_type = EventType::by_name(&event.name).expect("a declared type");
     let mut names = BTreeSet::new();
     for (name, _) in &event.details {

@@ -67,6 +67,7 @@ export const TENANT_EVENTS = {
   'organization.connection_deleted': t('A connection of {organization} was deleted'),
   'organization.domain_added': t('A domain of {organization} was added'),
   'organization.domain_verified': t('A domain of {organization} was verified'),
+  'organization.domain_updated': t('Joining by a domain of {organization} was turned on or off'),
   'organization.domain_removed': t('A domain of {organization} was removed'),
   'organization.setup_link_created': t('A setup link of {organization} was created'),
   'organization.setup_link_revoked': t('A setup link of {organization} was revoked'),
@@ -183,6 +184,11 @@ export function methodName(method) {
 function sentence({ eventType, userId, organizationId, details }, names) {
   const hasLeft = eventType === 'organization.member_removed' && !details.actor;
   const template = hasLeft ? t('{user} left {organization}') : (TENANT_EVENTS[eventType] ?? CONSOLE_EVENTS[eventType]);
+  if (eventType.startsWith('app.')) {
+    const { name, id } = /** @type {{ name?: string, id?: string }} */ (details.target ?? {});
+    const user = userId && (named(userId, names) ?? t('a deleted user'));
+    return html`${user && [user, ': ']}<code>${eventType}</code> <bdi>${name ?? id}</bdi>`;
+  }
   if (!template) return html`<code>${eventType}</code>`;
   // An erased value is a digest, not a text.
   const text = (/** @type {unknown} */ value) =>
@@ -213,7 +219,8 @@ function sentence({ eventType, userId, organizationId, details }, names) {
  * @param {Api.AuditEvent} event
  * @param {Record<string, string>} names
  */
-function objectOf({ details }, names) {
+function objectOf({ eventType, details }, names) {
+  if (eventType.startsWith('app.')) return false;
   const keys = 'apiKeyId clientId groupId issuerId resourceServerId roleId webhookId domain permission point';
   const [id] = keys.split(' ').flatMap((key) => details[key] ?? []);
   return typeof id === 'string' && [': ', named(id, names) ?? html`<code>${id}</code>`];

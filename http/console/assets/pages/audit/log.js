@@ -191,7 +191,8 @@ function typeChoices(sentences) {
     const all = { value: `${prefix}.*`, label: t('{name}: all events', { name: group }), group };
     return types.length > 0 ? [all, ...types.map(([value, text]) => ({ value, label: nameOf(text), group }))] : [];
   });
-  return [{ value: '', label: t('All types') }, ...choices];
+  const ofProduct = sentences === TENANT_EVENTS ? [{ value: 'app.*', label: t('Events of your product') }] : [];
+  return [{ value: '', label: t('All types') }, ...ofProduct, ...choices];
 }
 
 /**

@@ -9,6 +9,7 @@ import { action, formatBytes, html, link, plural, t } from '../../lib/index.js';
 export const FEATURES = [
   { value: 'sso', label: t('Single sign-on') },
   { value: 'scim', label: t('Directory sync') },
+  { value: 'domains', label: t('Joining by domain') },
   { value: 'webhooks', label: t('Webhooks') },
 ];
 

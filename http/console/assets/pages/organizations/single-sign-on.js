@@ -76,6 +76,7 @@ export function SingleSignOn({ organization: { id: orgId }, tenant, params }) {
             label: t('Status'),
             cell: ({ verified }) => (verified ? status('good', t('Verified')) : status('warn', t('Unverified'))),
           },
+          { label: t('Colleagues can join'), cell: ({ autoJoin }) => (autoJoin ? t('Yes') : t('No')) },
           { label: t('Actions'), isActions: true, cell: (domain) => domainActions(orgId, domain) },
         ],
         details: { id: ({ domain }) => domain, content: dnsRecord },
@@ -289,7 +290,7 @@ function addDomain(orgId) {
  * @param {string} orgId
  * @param {Api.Domain} domain
  */
-function domainActions(orgId, { domain, verified }) {
+function domainActions(orgId, { domain, verified, autoJoin }) {
   return rowActions(
     !verified &&
       action({
@@ -300,6 +301,26 @@ function domainActions(orgId, { domain, verified }) {
         description: t('Looks up the TXT record of {name}.', { name: domain }),
         isImmediate: true,
         success: t('Verified {name}.', { name: domain }),
+      }),
+    verified &&
+      action({
+        operation: 'PATCH /organizations/{orgId}/domains/{domain}',
+        path: { orgId, domain },
+        role: 'admin',
+        label: t('Edit'),
+        submitLabel: t('Save'),
+        title: domain,
+        current: { autoJoin },
+        fields: [
+          {
+            name: 'autoJoin',
+            label: t('Colleagues can join'),
+            type: 'checkbox',
+            hint: t('Each user with a verified address in this domain can join, and receives the default role.'),
+          },
+        ],
+        body: (values) => ({ autoJoin: values.autoJoin ?? autoJoin }),
+        success: t('Saved {name}.', { name: domain }),
       }),
     action({
       operation: 'DELETE /organizations/{orgId}/domains/{domain}',

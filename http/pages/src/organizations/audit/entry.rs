@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use janua_base::ids::{ApiKeyId, UserId};
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::event::{ACTOR, Event};
+use janua_state::frame::event_type::is_product_name;
 use janua_state::identity::audit;
 use janua_state::identity::roles::RoleId;
 use serde_json::Value;
@@ -82,6 +83,9 @@ impl Values<'_> {
             "organization.role_mapping_changed" if !has("role") => &t.audit.group_unmapped,
             "organization.updated" if self.details["fields"] == "logo" => &t.audit.logo_changed,
             "user.updated" if self.details["fields"] == "avatar" => &t.audit.avatar_changed,
+            "organization.domain_updated" if self.details["autoJoin"] == false => {
+                &t.audit.joining_ended
+            }
             "organization.member_removed" if !has(ACTOR) => &t.audit.member_left,
             "organization.role_changed" if self.details["role"] == self.details["previousRole"] => {
                 match (has("granted"), has("revoked")) {
@@ -89,6 +93,15 @@ impl Values<'_> {
                     (false, true) => &t.audit.rights_revoked,
                     _ => &t.audit.rights_replaced,
                 }
+            }
+            name if is_product_name(name) => {
+                let default = match (self.event.user.is_some(), self.target().is_some()) {
+                    (true, true) => &t.audit.product_action_target,
+                    (true, false) => &t.audit.product_action,
+                    (false, true) => &t.audit.other_target,
+                    (false, false) => &t.audit.other,
+                };
+                t.product_events.get(name).unwrap_or(default)
             }
             name => t.get(&format!("audit.{name}")).unwrap_or(&t.audit.other),
         }
@@ -100,6 +113,7 @@ impl Values<'_> {
         match (placeholder, detail) {
             ("type", _) => self.event.name.clone(),
             ("user", _) => self.user(),
+            _ if is_product_name(&self.event.name) => self.value_of_product(placeholder),
             ("role" | "previousRole" | "roleId" | "granted" | "revoked", Some(ids)) => {
                 ids.split(',').map(|id| self.role(id)).collect::<Vec<_>>().join(", ")
             }
@@ -107,6 +121,23 @@ impl Values<'_> {
             (_, Some(text)) => text.into(),
             (_, None) => self.frame.t.audit.erased.clone(),
         }
+    }
+
+    /// Returns a detail of the product as it was recorded. A path such as `target.id` selects a part of one.
+    fn value_of_product(&self, placeholder: &str) -> String {
+        if placeholder == "target" {
+            return self.target().unwrap_or("–").into();
+        }
+        match placeholder.split('.').fold(self.details, |value, name| &value[name]) {
+            Value::String(text) => text.clone(),
+            Value::Null => "–".into(),
+            value => value.to_string(),
+        }
+    }
+
+    /// Returns the name of the target of a product's event, else its id or type.
+    fn target(&self) -> Option<&str> {
+        ["name", "id", "type"].into_iter().find_map(|field| self.details["target"][field].as_str())
     }
 
     /// Returns the name for an id, or the id of a deleted object.
@@ -152,10 +183,10 @@ impl Values<'_> {
     }
 }
 
-/// True if an event without an actor is a request of its own user, whom the sentence does not name.
+/// True if an event without an actor is a request of its own user, whom the sentence may not name.
 fn is_action_of_user(event: &Event) -> bool {
     let is_unnamed = event.name == "organization.created" || event.name.starts_with("access_key.");
-    is_unnamed && event.ip_address.is_some()
+    is_product_name(&event.name) || (is_unnamed && event.ip_address.is_some())
 }
 
 /// Splits a text at its placeholders. Braces in a value, such as a user's name, are no placeholder.

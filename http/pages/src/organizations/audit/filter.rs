@@ -5,7 +5,7 @@ use janua_base::timestamp::Timestamp;
 use janua_http::error::Error;
 use janua_identity::audit::Audit;
 use janua_state::features::audit::EventFilter;
-use janua_state::frame::event_type::EventType;
+use janua_state::frame::event_type::{EventType, OF_PRODUCT};
 use url::form_urlencoded::byte_serialize;
 
 use crate::organizations::Selected;
@@ -15,8 +15,8 @@ use crate::texts::Texts;
 const MAX_PERSON_BYTES: usize = 512;
 
 /// The kinds of events, in the order of the menu. Each has the text `audit.kind_NAME`.
-const KINDS: [&str; 7] =
-    ["logins", "accounts", "members", "roles", "sso", "integrations", "organization"];
+const KINDS: [&str; 8] =
+    ["product", "logins", "accounts", "members", "roles", "sso", "integrations", "organization"];
 
 /// The beginnings of the names of events, with their kind. The first match applies.
 const PREFIXES: [(&str, &str); 20] = [
@@ -71,7 +71,9 @@ impl Filter<'_> {
             return Err(&t.audit.invalid_period);
         }
         let types = EventType::of_tenants().filter(|one| kind_of(one) == self.kind);
-        let types: Vec<_> = types.copied().collect();
+        let types = types.map(|one| one.audit_name);
+        let types = types.chain((self.kind == "product").then_some(OF_PRODUCT));
+        let types: Vec<_> = types.map(String::from).collect();
         if (types.is_empty() && !self.kind.is_empty()) || self.person.len() > MAX_PERSON_BYTES {
             return Err(&t.audit.invalid_filter);
         }

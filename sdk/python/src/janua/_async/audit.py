@@ -6,7 +6,7 @@ from typing_extensions import Unpack
 
 from .. import models, params
 from .._requests import Request
-from .._wire import encode
+from .._wire import encode, segment
 from .resource import AsyncList, AsyncResource
 
 
@@ -22,6 +22,20 @@ class AsyncAudit(AsyncResource):
         """
         return self._list(
             models.AuditEvents, "events", "/audit/events", encode(params.AuditQuery, fields), method="POST"
+        )
+
+    async def record(self, organization_id: str, **fields: Unpack[params.RecordEventsRequest]) -> models.RecordedEvents:
+        """Record 1 to 100 events of your product in the log of an organization, all or none.
+
+        `POST /organizations/{orgId}/events` needs the permission `audit:write`.
+        Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
+        `organization_not_found`, `resource_not_found` or a common code.
+        """
+        return await self._call(
+            models.RecordedEvents,
+            "POST",
+            f"/organizations/{segment(organization_id)}/events",
+            encode(params.RecordEventsRequest, fields),
         )
 
     def export(self) -> AsyncIterator[str]:

@@ -128,6 +128,22 @@ class AsyncDomains(AsyncResource):
             models.Domain, "POST", f"/organizations/{segment(organization_id)}/domains/{segment(domain)}/verify"
         )
 
+    async def update(
+        self, organization_id: str, domain: str, **fields: Unpack[params.UpdateDomainRequest]
+    ) -> models.Domain:
+        """Turn joining by a verified domain on or off.
+
+        `PATCH /organizations/{orgId}/domains/{domain}` needs the permission `settings:write` in the organization.
+        Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
+        `sso_required`, `organization_not_found`, `resource_not_found`, `domain_not_verified` or a common code.
+        """
+        return await self._call(
+            models.Domain,
+            "PATCH",
+            f"/organizations/{segment(organization_id)}/domains/{segment(domain)}",
+            encode(params.UpdateDomainRequest, fields),
+        )
+
     async def remove(self, organization_id: str, domain: str) -> None:
         """Remove a domain from an organization.
 

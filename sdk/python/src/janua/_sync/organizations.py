@@ -106,6 +106,24 @@ class Organizations(Resource):
         """
         return self._call(models.ScimState, "GET", f"/organizations/{segment(organization_id)}/scim")
 
+    def joinable(self) -> models.JoinableOrganizations:
+        """List the organizations that the current user may join by the domain of their verified address.
+
+        `GET /users/me/joinable-organizations` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions` or a common code.
+        """
+        return self._call(models.JoinableOrganizations, "GET", "/users/me/joinable-organizations")
+
+    def join(self, organization_id: str) -> models.CreatedOrganization:
+        """Join an organization by the domain of the current user's verified address.
+
+        `POST /organizations/{orgId}/join` needs the access token of a session.
+        Raises `APIError` with `insufficient_permissions`, `sso_required`, `organization_not_found`,
+        `resource_not_found`, `member_already_exists`, `member_limit_reached`, `email_domain_not_allowed` or a common
+        code.
+        """
+        return self._call(models.CreatedOrganization, "POST", f"/organizations/{segment(organization_id)}/join")
+
     def leave(self, organization_id: str) -> None:
         """End the current user's membership.
 

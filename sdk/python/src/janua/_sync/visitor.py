@@ -27,12 +27,16 @@ from .._web.values import SessionUser, TokenSession, WebSession
 from ..access_tokens import AccessToken, claims_of, covers
 from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionOrganization, ValidAccessKey
+from ..params import EventTarget
 from ..permissions import OF_SESSION, LoadedPermissions, organization_or, require_text, resource_list
 from .client import JanuaClient
 from .web_sessions import WebSessions
 
 RULES = ("mfa_required", "sso_required", "reauthentication_required", "ip_not_allowed")
 """Codes with which a rule of an organization rejects a session. A hosted page repairs or explains each."""
+
+MAX_USER_AGENT = 256
+"""A visitor chooses the user agent, and must not be able to make an event too large with it."""
 
 
 class Visitor:
@@ -121,6 +125,34 @@ class Visitor:
         if self.user and organization:
             return self._own_client()._load_permissions(self.user.id, organization, resources)
         return LoadedPermissions(resources, self._permissions if organization == self._organization_id else [])
+
+    @must_be_awaited
+    def record_event(
+        self, type: str, *, target: EventTarget | None = None, details: dict[str, Any] | None = None
+    ) -> str:
+        """Records an action of the user in the audit log of the session's organization. Returns the id of the event.
+
+        `target` and `details` cannot be erased, so they should hold no personal data.
+
+        Raises `ValueError` without a user in an organization, and `JanuaError` if the request fails. For an access key,
+        use `audit.record` of a client with a key.
+        """
+        if not (self.user and self.organization):
+            raise ValueError("record_event needs a user in an organization; add a guard")
+        recorded = self.client.audit.record(
+            self.organization.id,
+            events=[
+                {
+                    "type": type,
+                    "user_id": self.user.id,
+                    "target": target,
+                    "details": details,
+                    "ip_address": self._request.ip_address,
+                    "user_agent": self._request.headers.get("user-agent", "")[:MAX_USER_AGENT] or None,
+                }
+            ],
+        )
+        return recorded.events[0].id
 
     @must_be_awaited
     def guard(self, *permissions: str, group: str = NOT_REQUIRED, feature: str = NOT_REQUIRED) -> None:

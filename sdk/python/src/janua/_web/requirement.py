@@ -8,7 +8,7 @@ from ..permissions import require_text
 
 NOT_REQUIRED: Any = object()
 """Default of `group` and `feature`. It is not `None`, so that a missing setting never makes a guard weaker."""
-FEATURE = re.compile(r"sso|scim|webhooks|app:[a-z0-9_.-]{1,60}")
+FEATURE = re.compile(r"sso|scim|domains|webhooks|app:[a-z0-9_.-]{1,60}")
 
 
 @dataclass(frozen=True)
@@ -40,4 +40,4 @@ class Requirement:
 def require_feature_name(name: object) -> None:
     """Rejects a name that no organization can have, such as `reports` for `app:reports`."""
     if not isinstance(name, str) or not FEATURE.fullmatch(name):
-        raise ValueError(f"feature must be sso, scim, webhooks or a name such as app:reports, not {name!r}")
+        raise ValueError(f"feature must be sso, scim, domains, webhooks or a name such as app:reports, not {name!r}")

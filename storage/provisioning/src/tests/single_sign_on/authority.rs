@@ -118,7 +118,10 @@ fn an_owner_needs_the_feature_for_everything_but_deletions() {
         world.default_self_service = feature.into();
         world.change_everything(by)
     };
-    let without = [sso(), sso(), any(), Ok(()), any(), any(), Ok(()), Ok(())];
+    let links = || needs(Features::WITH_SETUP_LINKS);
+    let with_domains = [sso(), sso(), links(), Ok(()), Ok(()), Ok(()), Ok(()), Ok(())];
+    assert_eq!(results(Feature::Domains, acting(1)), with_domains);
+    let without = [sso(), sso(), links(), Ok(()), any(), any(), Ok(()), Ok(())];
     assert_eq!(results(Feature::EventDelivery, acting(1)), without);
     let with_scim = [sso(), sso(), Ok(()), Ok(()), Ok(()), Ok(()), Ok(()), Ok(())];
     assert_eq!(results(Feature::Scim, acting(1)), with_scim);

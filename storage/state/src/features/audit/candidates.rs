@@ -5,6 +5,7 @@ use std::ops::Range;
 use janua_base::error::StorageError;
 
 use super::EventFilter;
+use crate::frame::event_type::{OF_PRODUCT, PRODUCT_PREFIX};
 use crate::frame::view::View;
 use crate::identity::audit::index::{Criterion, EventList};
 
@@ -71,7 +72,14 @@ impl<'v> Candidates<'v> {
         filter: &EventFilter,
         sequences: Range<u64>,
     ) -> Result<Self, StorageError> {
-        let mut types: Vec<_> = filter.types.iter().map(|one| one.audit_name).collect();
+        let mut types: Vec<_> = filter.types.iter().map(String::as_str).collect();
+        // A pattern such as `app.invoice.*` has no list of its own, so it reads that of all the product's events.
+        let has_pattern = types.iter().any(|name| name.ends_with('*'));
+        let has_exact_lists = !has_pattern || types.contains(&OF_PRODUCT);
+        if has_pattern {
+            types.retain(|name| !name.starts_with(PRODUCT_PREFIX));
+            types.push(OF_PRODUCT);
+        }
         types.sort_unstable();
         types.dedup();
         let mut conditions: Vec<Vec<Criterion<'_>>> = vec![
@@ -81,7 +89,7 @@ impl<'v> Candidates<'v> {
             types.into_iter().map(Criterion::Type).collect(),
         ];
         conditions.retain(|criteria| !criteria.is_empty());
-        let is_exact = conditions.len() <= 1;
+        let is_exact = conditions.len() <= 1 && has_exact_lists;
         let mut choices = Vec::new();
         for criteria in conditions {
             let parts = criteria.into_iter().map(|one| Part::of(view, one, &sequences));

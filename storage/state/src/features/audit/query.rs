@@ -7,7 +7,8 @@ use janua_base::ids::{EventId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
 use super::candidates::Candidates;
-use crate::frame::event::{ACTOR, Event, EventType, Visibility};
+use crate::frame::event::{ACTOR, Event, Visibility};
+use crate::frame::event_type::matches;
 use crate::frame::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::frame::view::View;
 use crate::identity::audit::index::first_position;
@@ -22,8 +23,8 @@ pub struct EventFilter {
     pub user: Option<UserId>,
     /// The party that has caused the events, as their detail `actor` names it.
     pub actor: Option<String>,
-    /// The types; any if there are none.
-    pub types: Vec<EventType>,
+    /// The audit names of the types, or patterns over those of the product; any type if there are none.
+    pub types: Vec<String>,
     /// The organization that reads the events. They have the form in which it may.
     pub organization: Option<OrganizationId>,
     /// The earliest time.
@@ -51,7 +52,7 @@ impl EventFilter {
         self.user.is_none_or(|user| event.user == Some(user))
             && event.is_visible_to(self.organization)
             && (self.actor.is_none() || self.shown_actor(event) == self.actor.as_deref())
-            && (self.types.is_empty() || self.types.iter().any(|one| one.audit_name == event.name))
+            && (self.types.is_empty() || self.types.iter().any(|one| matches(one, &event.name)))
     }
 
     /// The actor of an event, unless the reader may not see it.

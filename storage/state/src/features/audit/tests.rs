@@ -8,7 +8,7 @@ use janua_base::records::{Records, Visit};
 
 use super::EventFilter;
 use super::candidates::Candidates;
-use crate::frame::event::{Event, EventType, PendingEvent};
+use crate::frame::event::{Event, PendingEvent};
 use crate::frame::pagination::{Page, PageRequest};
 use crate::frame::view::View;
 use crate::identity::audit::tests::{Memory, START, TENANT, append_to, chain_of, user};
@@ -35,7 +35,11 @@ fn all_filters_combine() {
     let memory = chain_of(60);
     let all = View::new(&memory, TENANT).events_after(0, 60).expect("events");
     let times = [None, Some(START.after_ms(20_000)), Some(START.after_ms(45_999))];
-    let types: [Vec<EventType>; 3] = [vec![], vec![LOGGED_IN], vec![LOGGED_IN, LOGGED_OUT]];
+    let types: [Vec<String>; 3] = [
+        vec![],
+        vec![LOGGED_IN.audit_name.into()],
+        vec![LOGGED_IN.audit_name.into(), LOGGED_OUT.audit_name.into()],
+    ];
     for user in [None, Some(user(1)), Some(user(7))] {
         for types in &types {
             for (from, to) in times.iter().flat_map(|from| times.map(|to| (*from, to))) {
@@ -92,7 +96,11 @@ fn an_offset_with_several_types_is_exact_and_needs_few_reads() {
     };
     let mut records = Counted(Memory::new(), AtomicUsize::new(0));
     append_to(&mut records.0, START, (0..EVENTS).map(event).collect());
-    let types = vec![LOGGED_IN, LOGGED_OUT, LOGIN_FAILED];
+    let types = vec![
+        LOGGED_IN.audit_name.into(),
+        LOGGED_OUT.audit_name.into(),
+        LOGIN_FAILED.audit_name.into(),
+    ];
     let filter = EventFilter { types, ..EventFilter::default() };
     for offset in (0..20).chain((20..EVENTS).step_by(7)).chain([EVENTS - 1, EVENTS, u64::MAX]) {
         let view = View::new(&records, TENANT);
@@ -116,8 +124,11 @@ fn two_filters_stop_counting_soon_after_a_full_page() {
         (0..3000).map(|_| PendingEvent::new(LOGGED_IN, user(1))).collect(),
     );
     let records = Counted(memory, AtomicUsize::new(0));
-    let filter =
-        EventFilter { user: Some(user(1)), types: vec![LOGGED_IN], ..EventFilter::default() };
+    let filter = EventFilter {
+        user: Some(user(1)),
+        types: vec![LOGGED_IN.audit_name.into()],
+        ..EventFilter::default()
+    };
     let request = PageRequest { limit: 10, ..PageRequest::default() };
     let page = View::new(&records, TENANT).find_events(&filter, &request).expect("a page");
     assert_eq!((page.items.len(), page.total, page.is_total_minimum()), (10, 1000, true));
@@ -127,7 +138,7 @@ fn two_filters_stop_counting_soon_after_a_full_page() {
 #[test]
 fn pages_by_cursor_repeat_no_event_while_others_arrive() {
     let by_user = EventFilter { user: Some(user(1)), ..EventFilter::default() };
-    let by_both = EventFilter { types: vec![LOGGED_IN], ..by_user.clone() };
+    let by_both = EventFilter { types: vec![LOGGED_IN.audit_name.into()], ..by_user.clone() };
     for filter in [EventFilter::default(), by_user, by_both] {
         let mut memory = chain_of(30);
         let all = page(&memory, &filter, &PageRequest::all());
@@ -153,7 +164,7 @@ fn pages_by_cursor_repeat_no_event_while_others_arrive() {
 fn the_next_events_continue_behind_the_last_inspected_one() {
     let memory = chain_of(10);
     let view = View::new(&memory, TENANT);
-    let filter = EventFilter { types: vec![LOGGED_IN], ..EventFilter::default() };
+    let filter = EventFilter { types: vec![LOGGED_IN.audit_name.into()], ..EventFilter::default() };
     let batch = view.next_events(&filter, 1, 2).expect("a batch");
     let sequences: Vec<_> = batch.events.iter().map(|event| event.sequence).collect();
     assert_eq!((sequences, batch.last, batch.has_more), (vec![2, 4], 4, true));

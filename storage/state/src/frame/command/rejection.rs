@@ -291,6 +291,10 @@ pub enum Rejection {
     TooManySamlCertificates,
     /// Another attempt of the request has written, or has claimed it.
     RequestRestarted,
+    /// An application has recorded an event for another user or organization than those of its own session.
+    EventOfOtherSession,
+    /// The event at this index names no user of the tenant.
+    UnknownUserOfEvent(u32),
 }
 
 impl Rejection {

@@ -56,6 +56,15 @@ pub(super) fn of(
     context: &ApplyContext<'_, '_>,
     event: &PendingEvent,
 ) -> Result<Vec<(OrganizationId, Visibility)>, StorageError> {
+    // The origin of a product's event is that of its user, and not that of the request.
+    if let (Some(_), Some(organization)) = (&event.of_product, event.organization) {
+        let visibility = match event.user {
+            _ if context.impersonator.is_some() => Visibility::WithoutOrigin,
+            Some(user) => visibility_of_member(context, organization, user)?,
+            None => Visibility::Full,
+        };
+        return Ok(vec![(organization, visibility)]);
+    }
     let mut audience = by_relation(context, event)?;
     for (_, visibility) in &mut audience {
         if *visibility == Visibility::Full && is_from_backend_or_staff(context) {
@@ -131,8 +140,16 @@ fn visibility_of_action(
     context: &ApplyContext<'_, '_>,
     organization: OrganizationId,
 ) -> Result<Visibility, StorageError> {
-    if let Principal::User { user, .. } = context.principal
-        && let Some(member) = context.get::<Member>((organization, user))?
+    let Principal::User { user, .. } = context.principal else { return Ok(Visibility::Full) };
+    visibility_of_member(context, organization, user)
+}
+
+fn visibility_of_member(
+    context: &ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    user: UserId,
+) -> Result<Visibility, StorageError> {
+    if let Some(member) = context.get::<Member>((organization, user))?
         && context.view().is_hidden(&member)?
     {
         return Ok(Visibility::WithoutOrigin);

@@ -112,6 +112,7 @@ impl Writer {
             Detail::Number(number) => self.display(number),
             Detail::Flag(flag) => self.display(flag),
             Detail::Personal(value) => self.personal_value(value),
+            Detail::Json(json) => self.raw(json.as_bytes()),
             // Writing to memory cannot fail.
             Detail::List(ids) => drop(serde_json::to_writer(&mut self.out, ids)),
         }

@@ -168,7 +168,7 @@ fn malformed(problem: impl ToString) -> ExportProblem {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Line {
-    details: BTreeMap<String, Value>,
+    details: BTreeMap<String, serde_json::Value>,
     event_type: String,
     hash_chain: String,
     id: String,
@@ -181,14 +181,11 @@ struct Line {
     user_id: Option<String>,
 }
 
+/// A personal value.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Value {
     Text(String),
-    Number(u64),
-    Flag(bool),
-    // Before `Digest`, which would accept a list with one item.
-    List(Vec<String>),
     Digest { digest: String },
 }
 
@@ -197,22 +194,16 @@ impl Value {
         match self {
             Self::Text(text) => Some(Personal::Kept(text)),
             Self::Digest { digest } => bytes(&digest, "").map(Personal::Erased),
-            Self::Number(_) | Self::Flag(_) | Self::List(_) => None,
         }
     }
+}
 
-    fn into_detail(self, name: &str) -> Option<Detail> {
-        match self {
-            value if PERSONAL_DETAILS.contains(&name) => {
-                value.into_personal().map(Detail::Personal)
-            }
-            Self::Text(text) => Some(Detail::Text(text)),
-            Self::Number(number) => Some(Detail::Number(number)),
-            Self::Flag(flag) => Some(Detail::Flag(flag)),
-            Self::List(ids) => Some(Detail::List(ids)),
-            Self::Digest { .. } => None,
-        }
+fn parse_detail(name: &str, value: serde_json::Value) -> Option<Detail> {
+    if PERSONAL_DETAILS.contains(&name) {
+        return serde_json::from_value::<Value>(value).ok()?.into_personal().map(Detail::Personal);
     }
+    // The canonical form would round a number above 2^53.
+    Some(value.as_u64().map_or_else(|| Detail::json(&value), Detail::Number))
 }
 
 /// Reads the event of a line, which must be written exactly as `to_line` does.
@@ -234,7 +225,7 @@ impl Line {
     fn into_event(self) -> Option<Event> {
         let personal = |value: Option<Value>| value.map(Value::into_personal);
         let details = self.details.into_iter().map(|(name, value)| {
-            let detail = value.into_detail(&name)?;
+            let detail = parse_detail(&name, value)?;
             Some((name, detail))
         });
         Some(Event {

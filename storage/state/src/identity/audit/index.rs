@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::frame::context::ApplyContext;
 use crate::frame::effect::Topic;
 use crate::frame::event::{ACTOR, Detail, Event, Personal};
+use crate::frame::event_type::{OF_PRODUCT, PRODUCT_PREFIX};
 use crate::frame::record::{self, Bound, Record};
 use crate::frame::view::View;
 
@@ -24,7 +25,7 @@ use crate::frame::view::View;
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Criterion<'a> {
     User(UserId),
-    /// The audit name of the type.
+    /// The audit name of the type, or `app.*` for all events of the product.
     Type(&'a str),
     /// An organization that may read the event.
     Organization(OrganizationId),
@@ -160,7 +161,9 @@ pub(super) fn remove_addresses(context: &mut ApplyContext<'_, '_>, event: &Event
 pub(super) fn criteria(event: &Event) -> impl Iterator<Item = Criterion<'_>> {
     let user = event.user.map(Criterion::User);
     let actor = event.text(ACTOR).map(Criterion::Actor);
-    let single = [user, actor, Some(Criterion::Type(&event.name))].into_iter().flatten();
+    let of_product = event.name.starts_with(PRODUCT_PREFIX).then_some(Criterion::Type(OF_PRODUCT));
+    let single =
+        [user, actor, Some(Criterion::Type(&event.name)), of_product].into_iter().flatten();
     single.chain(event.readers().map(Criterion::Organization))
 }
 

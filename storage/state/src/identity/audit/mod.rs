@@ -158,6 +158,10 @@ fn link(
 ) -> Result<Event, StorageError> {
     let sequence = head.sequence + 1;
     let (salt, id) = salt_and_id(context.tenant, sequence, seed);
+    let (name, origin) = match &pending.of_product {
+        Some((name, stated)) => (name.as_str(), stated),
+        None => (pending.event_type.audit_name, origin),
+    };
     let kept =
         |value: &Option<String>| value.clone().filter(|_| pending.has_origin).map(Personal::Kept);
     let audience = audience::of(context, pending)?;
@@ -172,7 +176,7 @@ fn link(
         id: EventId::new(context.now.unix_ms(), id),
         sequence,
         epoch: context.view().audit_epoch()?.number,
-        name: pending.event_type.audit_name.into(),
+        name: name.into(),
         user: pending.user,
         organization: own.map(|(organization, _)| *organization),
         audience,
@@ -198,6 +202,11 @@ fn salt_and_id(tenant: TenantNumber, sequence: u64, seed: &[u8; 32]) -> ([u8; 16
     let random = encryption::mac(seed, &place);
     let (salt, id) = random.split_at(16);
     (first_16_bytes(salt), u128::from_be_bytes(first_16_bytes(id)))
+}
+
+/// The id that the command's event with this sequence will have.
+pub(crate) fn id_of(context: &ApplyContext<'_, '_>, sequence: u64) -> EventId {
+    EventId::new(context.now.unix_ms(), salt_and_id(context.tenant, sequence, &context.seed).1)
 }
 
 /// True if the proposal with this seed has written the event.

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use crate::frame::event::{Detail, Event, Personal};
-use crate::frame::event_type::EventType;
+use crate::frame::event_type::{EventType, is_product_name};
 use crate::identity::pictures::PictureId;
 
 /// Version of the payload of webhooks and event streams.
@@ -31,6 +31,10 @@ pub fn to_payload(event: &Event, tenant_url: &str) -> Value {
     let user = event.user.map(|user| Value::String(user.to_string()));
     let organization = event.organization.map(|id| Value::String(id.to_string()));
     let id = match event_type.map_or("userId", |one| one.object) {
+        "userId" if is_product_name(&event.name) => {
+            object.insert("userId".into(), user.clone().unwrap_or_default());
+            user
+        }
         "userId" => user,
         name => {
             object.extend(user.map(|user| ("userId".into(), user)));
@@ -79,6 +83,7 @@ fn details(event: &Event) -> Map<String, Value> {
         Detail::Flag(flag) => Value::Bool(*flag),
         Detail::Personal(value) => personal(value),
         Detail::List(ids) => json!(ids),
+        Detail::Json(json) => serde_json::from_str(json).unwrap_or_default(),
     };
     event.details.iter().map(|(name, detail)| (name.clone(), value(detail))).collect()
 }

@@ -247,6 +247,7 @@ fn domain(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
             .with("domain", domain.domain)
             .with("txtValue", domain.txt_value)
             .with("verified", domain.verified.is_some())
+            .with("autoJoin", domain.allows_joining)
     }))
 }
 

@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::records::MAX_DOMAINS;
-use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED, Domain, DomainOwner};
+use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_UPDATED, DOMAIN_VERIFIED, Domain, DomainOwner};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::EventType;
@@ -30,6 +30,13 @@ pub struct VerifyDomain {
     pub domain: String,
     /// The content of the record that was found.
     pub txt_value: String,
+}
+
+/// Turns joining by a verified domain on or off.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdateDomain {
+    pub domain: String,
+    pub allows_joining: bool,
 }
 
 /// Removes a domain. Its members become guests, and the links that their logins have created end.
@@ -101,7 +108,14 @@ impl Command for AddDomain {
                 return Err(Rejection::TooMany.into());
             }
             None => {
-                let new = Domain { organization, domain, txt_value, created, verified: None };
+                let new = Domain {
+                    organization,
+                    domain,
+                    txt_value,
+                    created,
+                    verified: None,
+                    allows_joining: false,
+                };
                 context.put::<Domain>((organization, &new.domain), &new)?;
                 new.record(context, DOMAIN_ADDED);
                 new
@@ -123,6 +137,31 @@ impl Command for VerifyDomain {
             return Err(Rejection::DomainNotVerified.into());
         }
         domain.verify(context)
+    }
+}
+
+impl Command for UpdateDomain {
+    const NAME: &'static str = "single_sign_on.update_domain";
+    type Reply = Domain;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Domain, ApplyError> {
+        context.require_owner()?;
+        let mut domain = find(context, &self.domain)?;
+        if self.allows_joining {
+            context.require_feature(Features::WITH_DOMAINS)?;
+            if domain.verified.is_none() {
+                return Err(Rejection::DomainNotVerified.into());
+            }
+        }
+        if domain.allows_joining != self.allows_joining {
+            domain.allows_joining = self.allows_joining;
+            context.put::<Domain>((domain.organization, &domain.domain), &domain)?;
+            let updated = organizations::event(DOMAIN_UPDATED, None, domain.organization)
+                .with("domain", domain.domain.as_str())
+                .with("autoJoin", domain.allows_joining);
+            context.record(updated);
+        }
+        Ok(domain)
     }
 }
 

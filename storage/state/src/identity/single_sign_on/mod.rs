@@ -4,6 +4,7 @@ mod connections;
 mod discovery;
 mod domains;
 mod failures;
+mod joining;
 mod login;
 mod protocol;
 pub(super) mod records;
@@ -12,7 +13,8 @@ mod test_logins;
 
 pub use connections::{CreateConnection, DeleteConnection, UpdateConnection};
 pub use discovery::Discovery;
-pub use domains::{AddDomain, RemoveDomain, VerifyDomain};
+pub use domains::{AddDomain, RemoveDomain, UpdateDomain, VerifyDomain};
+pub use joining::JoinByDomain;
 pub(crate) use login::enabled_connection;
 pub use protocol::ConnectionChanges;
 pub use records::{
@@ -36,6 +38,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<AddDomain>(),
         CommandType::of::<VerifyDomain>(),
         CommandType::of::<RemoveDomain>(),
+        CommandType::of::<UpdateDomain>(),
+        CommandType::of::<JoinByDomain>(),
         CommandType::of::<saml::BeginRefresh>(),
         CommandType::of::<saml::RecordRefresh>(),
     ],
@@ -56,6 +60,7 @@ pub const CAPABILITY: Capability = Capability {
         CONNECTION_EXPIRING,
         DOMAIN_ADDED,
         DOMAIN_VERIFIED,
+        DOMAIN_UPDATED,
         DOMAIN_REMOVED,
     ],
     callbacks: Callbacks {
@@ -109,6 +114,12 @@ pub const DOMAIN_VERIFIED: EventType =
     EventType::new("organization.domain_verified", "Ownership of a domain verified")
         .about("domain")
         .with(&[DOMAIN])
+        .showing(resources::DOMAIN);
+/// Joining by a domain was turned on or off.
+pub const DOMAIN_UPDATED: EventType =
+    EventType::new("organization.domain_updated", "Joining by a domain turned on or off")
+        .about("domain")
+        .with(&[DOMAIN, DetailType::flag("autoJoin", "True if its users may join", true)])
         .showing(resources::DOMAIN);
 /// A domain was removed from an organization.
 pub const DOMAIN_REMOVED: EventType =

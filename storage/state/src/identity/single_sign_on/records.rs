@@ -302,6 +302,8 @@ pub struct Domain {
     pub created: Timestamp,
     /// Time at which the TXT record was found.
     pub verified: Option<Timestamp>,
+    /// True if each user with a verified address in the domain may join. Only a verified domain has it.
+    pub allows_joining: bool,
 }
 
 impl Record for Domain {

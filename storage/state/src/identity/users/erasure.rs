@@ -17,6 +17,7 @@ use crate::frame::outbox::MAIL_FAILED;
 use crate::frame::record::{Bound, Record};
 use crate::frame::snapshot::Snapshot;
 use crate::frame::subject_index::Subject;
+use crate::frame::view::View;
 use crate::frame::{idempotency, subject_index};
 use crate::identity::audit::index::Criterion;
 use crate::identity::organizations::{INVITE_CREATED, INVITE_RESENT, INVITE_REVOKED};
@@ -80,6 +81,19 @@ impl FormerAddress {
             .any(|one| one.audit_name == event.name)
             || (MAIL_FAILED.audit_name == event.name && event.organization.is_some());
         event.user.is_none_or(|subject| subject == user) && (self.was_verified || !is_invitation)
+    }
+}
+
+impl View<'_> {
+    /// True if a user has given up no address and no username since the event with this sequence.
+    pub(crate) fn has_kept_login_names(
+        &self,
+        user: UserId,
+        since: u64,
+    ) -> Result<bool, StorageError> {
+        const MAX_READ: usize = 100;
+        let former = self.first::<FormerAddress>(user, MAX_READ)?;
+        Ok(former.len() < MAX_READ && former.iter().all(|(_, name)| name.held_until < since))
     }
 }
 

@@ -185,7 +185,8 @@ fn events_are_removed_after_their_retention_and_the_rest_verifies() {
     assert_eq!(checkpoint, before.sequence - 5);
     assert_eq!(world.all_events().len(), 5, "the rest of the chain is valid");
     assert!(events_of(&world.records, user(1), 0).is_empty());
-    let filter = EventFilter { types: vec![LOGIN_FAILED], ..EventFilter::default() };
+    let filter =
+        EventFilter { types: vec![LOGIN_FAILED.audit_name.into()], ..EventFilter::default() };
     let page = view.find_events(&filter, &PageRequest::all()).expect("a page");
     assert_eq!((page.total, page.items.len()), (5, 5));
     assert!(page.items.iter().all(|(_, is_valid)| *is_valid));

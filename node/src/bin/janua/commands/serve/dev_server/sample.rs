@@ -135,6 +135,7 @@ async fn add_people(api: &Api<'_>, password: &str, hash: &str) -> Result<String,
             let member = json!({ "userId": user, "role": role });
             api.call(Method::POST, &format!("/organizations/{id}/members"), member).await?;
         }
+        record_projects(api, &id, &users[first]).await?;
         if name == customer::NAME {
             customer_id = id;
         }
@@ -152,6 +153,18 @@ async fn add_people(api: &Api<'_>, password: &str, hash: &str) -> Result<String,
         api.send(request.header(CONTENT_TYPE, "application/json"), login.to_string()).await?;
     }
     Ok(customer_id)
+}
+
+/// Records the events that the sample application would for two projects of a user.
+async fn record_projects(api: &Api<'_>, organization: &str, user: &str) -> Result<(), String> {
+    let event = |kind: &str, id: &str, name: &str| json!({ "type": kind, "userId": user, "target": { "type": "project", "id": id, "name": name } });
+    let events = [
+        event("project.created", "1", "Website relaunch"),
+        event("project.created", "2", "Mobile app"),
+        event("project.finished", "1", "Website relaunch"),
+    ];
+    let path = format!("/organizations/{organization}/events");
+    api.call(Method::POST, &path, json!({ "events": events })).await.map(drop)
 }
 
 async fn upload(api: &Api<'_>, path: &str, image: &[u8]) -> Result<(), String> {

@@ -7,6 +7,7 @@ mod failures;
 mod former_members;
 mod guests;
 mod invitations;
+mod joining;
 mod people;
 mod removals;
 mod role_mapping;
