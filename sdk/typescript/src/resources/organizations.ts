@@ -466,8 +466,11 @@ export class Domains extends Resource {
     changes: Body<'PATCH /organizations/{orgId}/domains/{domain}'>,
     options?: CallOptions,
   ) {
-    const input = { path: { orgId, domain }, body: changes };
-    return this.request('PATCH /organizations/{orgId}/domains/{domain}', input, options);
+    return this.request(
+      'PATCH /organizations/{orgId}/domains/{domain}',
+      { path: { orgId, domain }, body: changes },
+      options,
+    );
   }
 
   /**

@@ -5,7 +5,7 @@ import type { CallOptions } from '../transport.js';
 
 /** A group of operations. */
 export abstract class Resource {
-  protected readonly client: JanuaClient;
+  declare protected readonly client: JanuaClient;
 
   constructor(client: JanuaClient) {
     this.client = client;
