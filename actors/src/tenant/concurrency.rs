@@ -43,6 +43,8 @@ pub enum LimitKey {
     Flow(SecretHash),
     /// Verifications of the audit log.
     AuditVerifications,
+    /// Batches of the product's events.
+    EventBatches,
     /// Changes of one user or group by a directory, or refreshes of the metadata of one connection.
     Resource(String),
 }

@@ -19,12 +19,12 @@ use janua_http::limits::visitors::CountedFor;
 use janua_http::request::input::Json;
 use janua_http::request::json;
 use janua_http::response::output::Created;
+use janua_identity::audit::Audit;
 use janua_state::features::audit::{ProductEvent, RecordEvents, Visitor};
 use janua_state::frame::authorization::Authorization;
 use janua_state::frame::event::{self, ACTOR, Origin, PERSONAL_DETAILS, Personal};
 use janua_state::frame::event_type::{PRODUCT_PREFIX, is_product_name};
-use janua_state::frame::permission::Permission;
-use janua_state::frame::permission::WRITE_EVENTS;
+use janua_state::frame::permission::{Permission, WRITE_EVENTS};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
@@ -165,7 +165,7 @@ async fn record(
     }
     context.authorization.organization = Some(organization);
     let level = call.app.limits.take_many(&BUCKET, payer, events.len() as u32)?;
-    let ids = tenant.propose(&context, RecordEvents { events, visitor }).await?.0;
+    let ids = Audit::of(tenant).record(&context, RecordEvents { events, visitor }).await?;
     let events = ids.into_iter().map(|id| RecordedEvent { id }).collect();
     Ok(Counted(Created(RecordedEvents { events }), level))
 }

@@ -1,16 +1,38 @@
-//! Events behind a position, for polling and for streams.
+//! The recording of the product's events, and the events behind a position, for polling and for streams.
 
 use janua_actors::error::RequestError;
 use janua_actors::events::stream::StreamRequest;
 use janua_actors::request::context::Context;
+use janua_actors::tenant::LimitKey;
+use janua_base::ids::EventId;
 use janua_engine::View as ShardView;
-use janua_state::features::audit::{EventBatch, EventFilter};
+use janua_state::features::audit::{EventBatch, EventFilter, RecordEvents};
 use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
 
 use super::Audit;
 
+/// Number of events above which a request waits for the tenant's previous batch.
+const SMALL_BATCH: usize = 10;
+
 impl Audit<'_> {
+    /// Records events of the product, and returns their ids.
+    ///
+    /// Decision: a tenant has one large batch in the log at a time, like an import. A login waits for all entries before
+    /// it, so it would otherwise wait for several batches.
+    pub async fn record(
+        self,
+        context: &Context,
+        command: RecordEvents,
+    ) -> Result<Vec<EventId>, RequestError> {
+        let _permit = if command.events.len() > SMALL_BATCH {
+            Some(self.tenant.enter(LimitKey::EventBatches, 1).await?)
+        } else {
+            None
+        };
+        Ok(self.tenant.propose(context, command).await?.0)
+    }
+
     /// Reads the next events of the tenant, or of the organization in which the caller acts.
     pub async fn next_events(
         self,

@@ -157,7 +157,10 @@ async fn add_people(api: &Api<'_>, password: &str, hash: &str) -> Result<String,
 
 /// Records the events that the sample application would for two projects of a user.
 async fn record_projects(api: &Api<'_>, organization: &str, user: &str) -> Result<(), String> {
-    let event = |kind: &str, id: &str, name: &str| json!({ "type": kind, "userId": user, "target": { "type": "project", "id": id, "name": name } });
+    let event = |kind: &str, id: &str, name: &str| {
+        let target = json!({ "type": "project", "id": id, "name": name });
+        json!({ "type": kind, "userId": user, "target": target })
+    };
     let events = [
         event("project.created", "1", "Website relaunch"),
         event("project.created", "2", "Mobile app"),
