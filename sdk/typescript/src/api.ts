@@ -16,10 +16,12 @@ type Unwrapped<R> = R extends { success: boolean } ? (R extends { data: infer Da
 export type UrlQuery<O extends Operation> = { [K in keyof Query<O> as CamelCase<K>]: Query<O>[K] };
 type CamelCase<K> = K extends `${infer First}_${infer Rest}` ? `${First}${Capitalize<CamelCase<Rest>>}` : K;
 
-/** Inserts the path parameters into the path of an operation, and appends the query. */
+/** Inserts the path parameters, by their names or in their order, into the path of an operation, and appends the query. */
 export function pathOf(operation: string, path: object = {}, query: object = {}): string {
   const values = new Map<string, unknown>(Object.entries(path));
-  const filled = operation.replace(/^\w+ /, '').replace(/{(\w+)}/g, (_, name) => segment(values.get(name)));
+  let index = 0;
+  const fill = (_: string, name: string) => segment(values.get(Array.isArray(path) ? String(index++) : name));
+  const filled = operation.replace(/^\w+ /, '').replace(/{(\w+)}/g, fill);
   const given = Object.entries(query).filter(([, value]) => value != null);
   return given.length ? `${filled}?${new URLSearchParams(given)}` : filled;
 }

@@ -192,7 +192,7 @@ export class JanuaClient {
     assertOnePermission(arguments);
     const claims = this.#hasForeignToken ? undefined : this.session.peekClaims();
     if (!claims || (claims.org && !claims.permissions)) {
-      throw new TypeError('Use (await client.loadPermissions()).has(permission)');
+      throw new TypeError('The permissions are not loaded. Use (await client.loadPermissions()).has(permission)');
     }
     return covers(claims.permissions ?? [], permission);
   }

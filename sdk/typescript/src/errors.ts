@@ -69,7 +69,7 @@ export function isSessionEnd(error: unknown): boolean {
 export function unexpectedResponse({ status, headers }: Response): JanuaError {
   // A browser hides the status of a redirect.
   const kind = status >= 200 && status < 300 ? (headers.get('Content-Type') ?? 'no content') : 'a redirect';
-  const message = `The response is not from the API: it is ${kind}. Check baseUrl and proxies`;
+  const message = `The response is not from the API: it is ${kind}. Check baseUrl and the proxies before the server`;
   return new JanuaError(message, { code: 'unexpected_response', status });
 }
 
@@ -77,7 +77,7 @@ export function unexpectedResponse({ status, headers }: Response): JanuaError {
 export async function readError(response: Response): Promise<JanuaError> {
   const body = Object(await response.json().catch(() => ({})));
   const { code, message, details, retryAfter } = Object(body.error ?? { code: body.scimType, message: body.detail });
-  return new JanuaError(message ?? `The response has status ${response.status}`, {
+  return new JanuaError(message ?? `The server responded with status ${response.status}`, {
     code: typeof code === 'string' ? code : `http_${response.status}`,
     status: response.status,
     details: Array.isArray(details) ? details : [],

@@ -20,7 +20,7 @@ export interface PendingLogin {
 
 /** Creates the secrets of a login, and the parameters of the hosted page (RFC 7636). */
 export async function startLogin(returnTo: string): Promise<{ login: PendingLogin; query: PageQuery }> {
-  if (!crypto.subtle) throw new TypeError('A login needs HTTPS or localhost');
+  if (!crypto.subtle) throw new TypeError('A login needs a page with HTTPS, or on localhost');
   const login = { state: randomKey(), codeVerifier: randomKey(32), returnTo, startedAt: Date.now() };
   const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(login.codeVerifier));
   return { login, query: { state: login.state, codeChallenge: encodeBase64(digest), codeChallengeMethod: 'S256' } };
@@ -54,7 +54,7 @@ export function codeOf(query: URLSearchParams): string {
 }
 
 export function unknownLogin(): JanuaError {
-  const message = 'The login has expired, or is of another browser';
+  const message = 'The login has expired, or was not started in this browser';
   return new JanuaError(message, { code: 'invalid_state', status: 400 });
 }
 

@@ -78,7 +78,7 @@ export function assertName(value: unknown, name: string): void {
 /** Validates the arguments of `has`. */
 export function assertOnePermission(values: ArrayLike<unknown>): void {
   if (values.length > 1)
-    throw new TypeError('has takes one permission. Use loadPermissions');
+    throw new TypeError('has takes one permission. For a resource or organization, use loadPermissions');
   assertName(values[0], 'A permission');
 }
 

@@ -135,7 +135,7 @@ export class CurrentSession {
     try {
       const [session] = await Promise.all([request, stored]);
       if (!toSession(session)?.refreshToken) {
-        throw new JanuaError('The refresh has no tokens', { code: 'unexpected_response', status: 200 });
+        throw new JanuaError('The response to a refresh has no tokens', { code: 'unexpected_response', status: 200 });
       }
       await this.#replace(current, session);
       return session;

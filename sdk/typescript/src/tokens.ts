@@ -95,12 +95,12 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   const key = await crypto.subtle.importKey('jwk', jwk, algorithm, false, ['verify']);
   const content = new TextEncoder().encode(`${header}.${payload}`);
   if (!(await crypto.subtle.verify(algorithm, key, decode(signature), content))) {
-    throw invalid('The access token has an invalid signature');
+    throw invalid('The signature of the access token does not match');
   }
   const claims = parse<Claims>(payload);
   // An ID token has the same keys, and may have the same `typ`.
   if (kind === 'provider' && (typeof claims.client_id !== 'string' || (typ !== 'at+jwt' && typ !== 'JWT'))) {
-    throw invalid('The access token is not of the OpenID provider');
+    throw invalid('The token is no access token of the OpenID provider');
   }
   if (claims.exp + CLOCK_TOLERANCE <= Date.now() / 1000) {
     throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });

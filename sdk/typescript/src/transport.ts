@@ -74,7 +74,7 @@ export class Transport {
   #node = 0;
 
   constructor(options: TransportOptions) {
-    if (![options.baseUrl].flat()[0]) throw new TypeError('baseUrl must be the URL of the server');
+    if (![options.baseUrl].flat()[0]) throw new TypeError('baseUrl must be the address of the server');
     this.#options = options;
     this.#baseUrls = [options.baseUrl].flat().map((url) => url.replace(/\/+$/, ''));
   }

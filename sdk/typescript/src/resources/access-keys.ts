@@ -57,7 +57,7 @@ export class OwnKeys extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   rotate(accessKeyId: string, options?: CallOptions) {
-    return this.request('POST /users/me/access-keys/{accessKeyId}/rotate', { path: { accessKeyId } }, options);
+    return this.request('POST /users/me/access-keys/{accessKeyId}/rotate', { path: [accessKeyId] }, options);
   }
 
   /**
@@ -67,7 +67,7 @@ export class OwnKeys extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revoke(accessKeyId: string, options?: CallOptions) {
-    return this.request('DELETE /users/me/access-keys/{accessKeyId}', { path: { accessKeyId } }, options);
+    return this.request('DELETE /users/me/access-keys/{accessKeyId}', { path: [accessKeyId] }, options);
   }
 }
 
@@ -80,7 +80,7 @@ export class UserKeys extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   list(userId: string, query: Page = {}, options?: CallOptions) {
-    return this.items('GET /users/{userId}/access-keys', 'accessKeys', { path: { userId }, query }, options);
+    return this.items('GET /users/{userId}/access-keys', 'accessKeys', { path: [userId], query }, options);
   }
 
   /**
@@ -91,7 +91,7 @@ export class UserKeys extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(userId: string, body: PersonalKey, options?: CallOptions) {
-    return this.request('POST /users/{userId}/access-keys', { path: { userId }, body }, options);
+    return this.request('POST /users/{userId}/access-keys', { path: [userId], body }, options);
   }
 
   /**
@@ -128,7 +128,7 @@ export class OrganizationKeys extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   list(orgId: string, query: Page = {}, options?: CallOptions) {
-    return this.items('GET /organizations/{orgId}/access-keys', 'accessKeys', { path: { orgId }, query }, options);
+    return this.items('GET /organizations/{orgId}/access-keys', 'accessKeys', { path: [orgId], query }, options);
   }
 
   /**
@@ -139,7 +139,7 @@ export class OrganizationKeys extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(orgId: string, body: Body<'POST /organizations/{orgId}/access-keys'>, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/access-keys', { path: { orgId }, body }, options);
+    return this.request('POST /organizations/{orgId}/access-keys', { path: [orgId], body }, options);
   }
 
   /**

@@ -77,7 +77,7 @@ export class Admin extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   renewCertificate(host: string, options?: CallOptions) {
-    return this.request('POST /admin/certificates/{host}/renew', { path: { host } }, options);
+    return this.request('POST /admin/certificates/{host}/renew', { path: [host] }, options);
   }
 
   /**
@@ -149,7 +149,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(tenantId: string, options?: CallOptions) {
-    return this.request('GET /admin/tenants/{tenantId}', { path: { tenantId } }, options);
+    return this.request('GET /admin/tenants/{tenantId}', { path: [tenantId] }, options);
   }
 
   /**
@@ -160,7 +160,7 @@ export class Tenants extends Resource {
    * `managed_resource`, `precondition_failed` or a common code.
    */
   update(tenantId: string, changes: Body<'PATCH /admin/tenants/{tenantId}'>, options?: CallOptions) {
-    return this.request('PATCH /admin/tenants/{tenantId}', { path: { tenantId }, body: changes }, options);
+    return this.request('PATCH /admin/tenants/{tenantId}', { path: [tenantId], body: changes }, options);
   }
 
   /**
@@ -170,7 +170,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   delete(tenantId: string, query: Query<'DELETE /admin/tenants/{tenantId}'> = {}, options?: CallOptions) {
-    return this.request('DELETE /admin/tenants/{tenantId}', { path: { tenantId }, query }, options);
+    return this.request('DELETE /admin/tenants/{tenantId}', { path: [tenantId], query }, options);
   }
 
   /**
@@ -180,7 +180,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   suspend(tenantId: string, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/suspend', { path: { tenantId }, body: {} }, options);
+    return this.request('POST /admin/tenants/{tenantId}/suspend', { path: [tenantId], body: {} }, options);
   }
 
   /**
@@ -190,7 +190,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   reactivate(tenantId: string, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/reactivate', { path: { tenantId }, body: {} }, options);
+    return this.request('POST /admin/tenants/{tenantId}/reactivate', { path: [tenantId], body: {} }, options);
   }
 
   /**
@@ -200,7 +200,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   signOut(tenantId: string, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/sign-out', { path: { tenantId }, body: {} }, options);
+    return this.request('POST /admin/tenants/{tenantId}/sign-out', { path: [tenantId], body: {} }, options);
   }
 
   /**
@@ -210,7 +210,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   resume(tenantId: string, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/resume', { path: { tenantId }, body: {} }, options);
+    return this.request('POST /admin/tenants/{tenantId}/resume', { path: [tenantId], body: {} }, options);
   }
 
   /**
@@ -251,7 +251,7 @@ export class Tenants extends Resource {
    * common code.
    */
   move(tenantId: string, target: Body<'POST /admin/tenants/{tenantId}/move'>, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/move', { path: { tenantId }, body: target }, options);
+    return this.request('POST /admin/tenants/{tenantId}/move', { path: [tenantId], body: target }, options);
   }
 
   /**
@@ -261,7 +261,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   exportUsers(tenantId: string, page: Body<'POST /admin/tenants/{tenantId}/users/export'> = {}, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/users/export', { path: { tenantId }, body: page }, options);
+    return this.request('POST /admin/tenants/{tenantId}/users/export', { path: [tenantId], body: page }, options);
   }
 
   /**
@@ -270,8 +270,12 @@ export class Tenants extends Resource {
    * `GET /admin/tenants/{tenantId}/users/imported` needs the operator token, or the console's role `operator`.
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
-  importedUsers(tenantId: string, query: Query<'GET /admin/tenants/{tenantId}/users/imported'> = {}, options?: CallOptions) {
-    return this.request('GET /admin/tenants/{tenantId}/users/imported', { path: { tenantId }, query }, options);
+  importedUsers(
+    tenantId: string,
+    query: Query<'GET /admin/tenants/{tenantId}/users/imported'> = {},
+    options?: CallOptions,
+  ) {
+    return this.request('GET /admin/tenants/{tenantId}/users/imported', { path: [tenantId], query }, options);
   }
 
   /**
@@ -281,7 +285,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   rotateSigningKey(tenantId: string, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/signing-keys/rotate', { path: { tenantId } }, options);
+    return this.request('POST /admin/tenants/{tenantId}/signing-keys/rotate', { path: [tenantId] }, options);
   }
 
   /**
@@ -291,7 +295,7 @@ export class Tenants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revokeSigningKeys(tenantId: string, options?: CallOptions) {
-    return this.request('POST /admin/tenants/{tenantId}/signing-keys/revoke', { path: { tenantId } }, options);
+    return this.request('POST /admin/tenants/{tenantId}/signing-keys/revoke', { path: [tenantId] }, options);
   }
 }
 
@@ -353,7 +357,7 @@ export class Cluster extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   removeNode(id: number, query: Query<'DELETE /admin/cluster/nodes/{id}'> = {}, options?: CallOptions) {
-    return this.request('DELETE /admin/cluster/nodes/{id}', { path: { id }, query }, options);
+    return this.request('DELETE /admin/cluster/nodes/{id}', { path: [id], query }, options);
   }
 
   /**
@@ -363,7 +367,7 @@ export class Cluster extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   cancelRemoval(id: number, options?: CallOptions) {
-    return this.request('DELETE /admin/cluster/nodes/{id}/removal', { path: { id } }, options);
+    return this.request('DELETE /admin/cluster/nodes/{id}/removal', { path: [id] }, options);
   }
 
   /**

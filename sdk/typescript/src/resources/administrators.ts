@@ -43,7 +43,7 @@ export class Administrators extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `last_owner` or a common code.
    */
   delete(administratorId: string, options?: CallOptions) {
-    return this.request('DELETE /admin/administrators/{administratorId}', { path: { administratorId } }, options);
+    return this.request('DELETE /admin/administrators/{administratorId}', { path: [administratorId] }, options);
   }
 
   /**
@@ -53,7 +53,7 @@ export class Administrators extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   createLink(administratorId: string, options?: CallOptions) {
-    return this.request('POST /admin/administrators/{administratorId}/link', { path: { administratorId } }, options);
+    return this.request('POST /admin/administrators/{administratorId}/link', { path: [administratorId] }, options);
   }
 
   /**

@@ -31,7 +31,7 @@ export class ApiKeys extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(keyId: string, options?: CallOptions) {
-    return this.request('GET /api-keys/{keyId}', { path: { keyId } }, options);
+    return this.request('GET /api-keys/{keyId}', { path: [keyId] }, options);
   }
 
   /**
@@ -41,7 +41,7 @@ export class ApiKeys extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   update(keyId: string, changes: Body<'PATCH /api-keys/{keyId}'>, options?: CallOptions) {
-    return this.request('PATCH /api-keys/{keyId}', { path: { keyId }, body: changes }, options);
+    return this.request('PATCH /api-keys/{keyId}', { path: [keyId], body: changes }, options);
   }
 
   /**
@@ -51,7 +51,7 @@ export class ApiKeys extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   rotate(keyId: string, options?: CallOptions) {
-    return this.request('POST /api-keys/{keyId}/rotate', { path: { keyId } }, options);
+    return this.request('POST /api-keys/{keyId}/rotate', { path: [keyId] }, options);
   }
 
   /**
@@ -61,6 +61,6 @@ export class ApiKeys extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revoke(keyId: string, options?: CallOptions) {
-    return this.request('DELETE /api-keys/{keyId}', { path: { keyId } }, options);
+    return this.request('DELETE /api-keys/{keyId}', { path: [keyId] }, options);
   }
 }

@@ -377,7 +377,7 @@ export class OAuth extends Resource {
    * `email_required`, `hook_failed` or a common code.
    */
   complete(provider: string, login: Body<'POST /auth/oauth/{provider}/callback'>, options?: CallOptions) {
-    return this.request('POST /auth/oauth/{provider}/callback', { path: { provider }, body: login }, options);
+    return this.request('POST /auth/oauth/{provider}/callback', { path: [provider], body: login }, options);
   }
 
   /**
@@ -387,7 +387,7 @@ export class OAuth extends Resource {
    * @throws JanuaError with `login_method_disabled`, `resource_not_found` or a common code.
    */
   createNonce(provider: string, options?: CallOptions) {
-    return this.request('POST /auth/oauth/{provider}/nonce', { path: { provider } }, options);
+    return this.request('POST /auth/oauth/{provider}/nonce', { path: [provider] }, options);
   }
 
   /**
@@ -401,7 +401,7 @@ export class OAuth extends Resource {
    * `email_required`, `hook_failed` or a common code.
    */
   loginWithIdToken(provider: string, login: Body<'POST /auth/oauth/{provider}/id-token'>, options?: CallOptions) {
-    return this.request('POST /auth/oauth/{provider}/id-token', { path: { provider }, body: login }, options);
+    return this.request('POST /auth/oauth/{provider}/id-token', { path: [provider], body: login }, options);
   }
 
   /**
@@ -413,7 +413,7 @@ export class OAuth extends Resource {
    * code.
    */
   link(provider: string, link: Body<'POST /auth/oauth/{provider}/link'>, options?: CallOptions) {
-    return this.request('POST /auth/oauth/{provider}/link', { path: { provider }, body: link }, options);
+    return this.request('POST /auth/oauth/{provider}/link', { path: [provider], body: link }, options);
   }
 }
 

@@ -31,7 +31,7 @@ export class Clients extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(clientId: string, options?: CallOptions) {
-    return this.request('GET /clients/{clientId}', { path: { clientId } }, options);
+    return this.request('GET /clients/{clientId}', { path: [clientId] }, options);
   }
 
   /**
@@ -42,7 +42,7 @@ export class Clients extends Resource {
    * a common code.
    */
   update(clientId: string, changes: Body<'PATCH /clients/{clientId}'>, options?: CallOptions) {
-    return this.request('PATCH /clients/{clientId}', { path: { clientId }, body: changes }, options);
+    return this.request('PATCH /clients/{clientId}', { path: [clientId], body: changes }, options);
   }
 
   /**
@@ -52,7 +52,7 @@ export class Clients extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(clientId: string, options?: CallOptions) {
-    return this.request('DELETE /clients/{clientId}', { path: { clientId } }, options);
+    return this.request('DELETE /clients/{clientId}', { path: [clientId] }, options);
   }
 
   /**
@@ -62,7 +62,7 @@ export class Clients extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   rotateSecret(clientId: string, options?: CallOptions) {
-    return this.request('POST /clients/{clientId}/rotate-secret', { path: { clientId } }, options);
+    return this.request('POST /clients/{clientId}/rotate-secret', { path: [clientId] }, options);
   }
 
   /**
@@ -72,7 +72,7 @@ export class Clients extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   checkAccess(clientId: string, userId: string, options?: CallOptions) {
-    return this.request('POST /clients/{clientId}/access/check', { path: { clientId }, body: { userId } }, options);
+    return this.request('POST /clients/{clientId}/access/check', { path: [clientId], body: { userId } }, options);
   }
 
   /**
@@ -82,7 +82,7 @@ export class Clients extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   grants(clientId: string, options?: CallOptions) {
-    return this.items('GET /clients/{clientId}/grants', 'grants', { path: { clientId } }, options);
+    return this.items('GET /clients/{clientId}/grants', 'grants', { path: [clientId] }, options);
   }
 }
 
@@ -115,7 +115,7 @@ export class ResourceServers extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(resourceServerId: string, options?: CallOptions) {
-    return this.request('GET /resource-servers/{resourceServerId}', { path: { resourceServerId } }, options);
+    return this.request('GET /resource-servers/{resourceServerId}', { path: [resourceServerId] }, options);
   }
 
   /**
@@ -136,7 +136,7 @@ export class ResourceServers extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(resourceServerId: string, options?: CallOptions) {
-    return this.request('DELETE /resource-servers/{resourceServerId}', { path: { resourceServerId } }, options);
+    return this.request('DELETE /resource-servers/{resourceServerId}', { path: [resourceServerId] }, options);
   }
 }
 
@@ -169,7 +169,7 @@ export class TrustedIssuers extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(issuerId: string, options?: CallOptions) {
-    return this.request('GET /trusted-issuers/{issuerId}', { path: { issuerId } }, options);
+    return this.request('GET /trusted-issuers/{issuerId}', { path: [issuerId] }, options);
   }
 
   /**
@@ -190,7 +190,7 @@ export class TrustedIssuers extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(issuerId: string, options?: CallOptions) {
-    return this.request('DELETE /trusted-issuers/{issuerId}', { path: { issuerId } }, options);
+    return this.request('DELETE /trusted-issuers/{issuerId}', { path: [issuerId] }, options);
   }
 }
 
@@ -216,7 +216,7 @@ export class Grants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   list(userId: string, options?: CallOptions) {
-    return this.items('GET /users/{userId}/grants', 'grants', { path: { userId } }, options);
+    return this.items('GET /users/{userId}/grants', 'grants', { path: [userId] }, options);
   }
 
   /**
@@ -226,7 +226,7 @@ export class Grants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revoke(userId: string, grantId: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}/grants/{grantId}', { path: { userId, grantId } }, options);
+    return this.request('DELETE /users/{userId}/grants/{grantId}', { path: [userId, grantId] }, options);
   }
 }
 
@@ -249,6 +249,6 @@ export class OwnGrants extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revoke(grantId: string, options?: CallOptions) {
-    return this.request('DELETE /users/me/grants/{grantId}', { path: { grantId } }, options);
+    return this.request('DELETE /users/me/grants/{grantId}', { path: [grantId] }, options);
   }
 }

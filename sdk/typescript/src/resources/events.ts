@@ -66,7 +66,7 @@ export class Audit extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   record(orgId: string, events: Body<'POST /organizations/{orgId}/events'>['events'], options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/events', { path: { orgId }, body: { events } }, options);
+    return this.request('POST /organizations/{orgId}/events', { path: [orgId], body: { events } }, options);
   }
 
   /**

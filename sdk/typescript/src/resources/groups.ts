@@ -33,7 +33,7 @@ export class Groups extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(groupId: string, options?: CallOptions) {
-    return this.request('GET /groups/{groupId}', { path: { groupId } }, options);
+    return this.request('GET /groups/{groupId}', { path: [groupId] }, options);
   }
 
   /**
@@ -44,7 +44,7 @@ export class Groups extends Resource {
    * common code.
    */
   update(groupId: string, changes: Body<'PATCH /groups/{groupId}'>, options?: CallOptions) {
-    return this.request('PATCH /groups/{groupId}', { path: { groupId }, body: changes }, options);
+    return this.request('PATCH /groups/{groupId}', { path: [groupId], body: changes }, options);
   }
 
   /**
@@ -54,7 +54,7 @@ export class Groups extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(groupId: string, options?: CallOptions) {
-    return this.request('DELETE /groups/{groupId}', { path: { groupId } }, options);
+    return this.request('DELETE /groups/{groupId}', { path: [groupId] }, options);
   }
 }
 
@@ -67,7 +67,7 @@ export class GroupMembers extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   list(groupId: string, query: Query<'GET /groups/{groupId}/members'> = {}, options?: CallOptions) {
-    return this.items('GET /groups/{groupId}/members', 'members', { path: { groupId }, query }, options);
+    return this.items('GET /groups/{groupId}/members', 'members', { path: [groupId], query }, options);
   }
 
   /**
@@ -77,7 +77,7 @@ export class GroupMembers extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   add(groupId: string, userId: string, options?: CallOptions) {
-    return this.request('PUT /groups/{groupId}/members/{userId}', { path: { groupId, userId } }, options);
+    return this.request('PUT /groups/{groupId}/members/{userId}', { path: [groupId, userId] }, options);
   }
 
   /**
@@ -87,6 +87,6 @@ export class GroupMembers extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   remove(groupId: string, userId: string, options?: CallOptions) {
-    return this.request('DELETE /groups/{groupId}/members/{userId}', { path: { groupId, userId } }, options);
+    return this.request('DELETE /groups/{groupId}/members/{userId}', { path: [groupId, userId] }, options);
   }
 }

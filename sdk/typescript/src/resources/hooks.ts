@@ -22,7 +22,7 @@ export class Hooks extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   set(point: HookPoint, hook: Body<'PUT /hooks/{point}'>, options?: CallOptions) {
-    return this.request('PUT /hooks/{point}', { path: { point }, body: hook }, options);
+    return this.request('PUT /hooks/{point}', { path: [point], body: hook }, options);
   }
 
   /**
@@ -32,7 +32,7 @@ export class Hooks extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(point: HookPoint, options?: CallOptions) {
-    return this.request('DELETE /hooks/{point}', { path: { point } }, options);
+    return this.request('DELETE /hooks/{point}', { path: [point] }, options);
   }
 
   /**
@@ -42,7 +42,7 @@ export class Hooks extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   test(point: HookPoint, options?: CallOptions) {
-    return this.request('POST /hooks/{point}/test', { path: { point } }, options);
+    return this.request('POST /hooks/{point}/test', { path: [point] }, options);
   }
 
   /**
@@ -52,6 +52,6 @@ export class Hooks extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   rotateSecret(point: HookPoint, options?: CallOptions) {
-    return this.request('POST /hooks/{point}/rotate-secret', { path: { point } }, options);
+    return this.request('POST /hooks/{point}/rotate-secret', { path: [point] }, options);
   }
 }

@@ -31,7 +31,7 @@ export class LdapConnections extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(ldapId: string, options?: CallOptions) {
-    return this.request('GET /ldap-connections/{ldapId}', { path: { ldapId } }, options);
+    return this.request('GET /ldap-connections/{ldapId}', { path: [ldapId] }, options);
   }
 
   /**
@@ -41,7 +41,7 @@ export class LdapConnections extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   update(ldapId: string, changes: Body<'PATCH /ldap-connections/{ldapId}'>, options?: CallOptions) {
-    return this.request('PATCH /ldap-connections/{ldapId}', { path: { ldapId }, body: changes }, options);
+    return this.request('PATCH /ldap-connections/{ldapId}', { path: [ldapId], body: changes }, options);
   }
 
   /**
@@ -51,7 +51,7 @@ export class LdapConnections extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(ldapId: string, options?: CallOptions) {
-    return this.request('DELETE /ldap-connections/{ldapId}', { path: { ldapId } }, options);
+    return this.request('DELETE /ldap-connections/{ldapId}', { path: [ldapId] }, options);
   }
 
   /**
@@ -61,7 +61,7 @@ export class LdapConnections extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   test(ldapId: string, user: Body<'POST /ldap-connections/{ldapId}/test'>, options?: CallOptions) {
-    return this.request('POST /ldap-connections/{ldapId}/test', { path: { ldapId }, body: user }, options);
+    return this.request('POST /ldap-connections/{ldapId}/test', { path: [ldapId], body: user }, options);
   }
 
   /**
@@ -73,7 +73,7 @@ export class LdapConnections extends Resource {
   sync(ldapId: string, { dryRun, confirm }: { dryRun?: boolean; confirm?: string } = {}, options?: CallOptions) {
     return this.request(
       'POST /ldap-connections/{ldapId}/sync',
-      { path: { ldapId }, query: { dryRun }, body: { confirm } },
+      { path: [ldapId], query: { dryRun }, body: { confirm } },
       options,
     );
   }
@@ -85,6 +85,6 @@ export class LdapConnections extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   runs(ldapId: string, query: Query<'GET /ldap-connections/{ldapId}/runs'> = {}, options?: CallOptions) {
-    return this.items('GET /ldap-connections/{ldapId}/runs', 'runs', { path: { ldapId }, query }, options);
+    return this.items('GET /ldap-connections/{ldapId}/runs', 'runs', { path: [ldapId], query }, options);
   }
 }

@@ -269,7 +269,7 @@ export class Devices extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   delete(deviceId: string, options?: CallOptions) {
-    return this.request('DELETE /users/me/devices/{deviceId}', { path: { deviceId } }, options);
+    return this.request('DELETE /users/me/devices/{deviceId}', { path: [deviceId] }, options);
   }
 }
 
@@ -292,7 +292,7 @@ export class Passkeys extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   rename(credentialId: string, name: Body<'PATCH /passkeys/{credentialId}'>, options?: CallOptions) {
-    return this.request('PATCH /passkeys/{credentialId}', { path: { credentialId }, body: name }, options);
+    return this.request('PATCH /passkeys/{credentialId}', { path: [credentialId], body: name }, options);
   }
 
   /**
@@ -303,6 +303,6 @@ export class Passkeys extends Resource {
    * common code.
    */
   delete(credentialId: string, options?: CallOptions) {
-    return this.request('DELETE /passkeys/{credentialId}', { path: { credentialId } }, options);
+    return this.request('DELETE /passkeys/{credentialId}', { path: [credentialId] }, options);
   }
 }

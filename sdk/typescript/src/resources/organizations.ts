@@ -30,7 +30,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   scimState(orgId: string, options?: CallOptions) {
-    return this.request('GET /organizations/{orgId}/scim', { path: { orgId } }, options);
+    return this.request('GET /organizations/{orgId}/scim', { path: [orgId] }, options);
   }
 
   /**
@@ -52,7 +52,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   get(orgId: string, options?: CallOptions) {
-    return this.request('GET /organizations/{orgId}', { path: { orgId } }, options);
+    return this.request('GET /organizations/{orgId}', { path: [orgId] }, options);
   }
 
   /**
@@ -63,7 +63,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found`, `external_id_taken`, `slug_taken` or a common code.
    */
   update(orgId: string, changes: Body<'PATCH /organizations/{orgId}'>, options?: CallOptions) {
-    return this.request('PATCH /organizations/{orgId}', { path: { orgId }, body: changes }, options);
+    return this.request('PATCH /organizations/{orgId}', { path: [orgId], body: changes }, options);
   }
 
   /**
@@ -74,7 +74,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   uploadLogo(orgId: string, body: Body<'PUT /organizations/{orgId}/logo'>, options?: CallOptions) {
-    return this.request('PUT /organizations/{orgId}/logo', { path: { orgId }, body }, options);
+    return this.request('PUT /organizations/{orgId}/logo', { path: [orgId], body }, options);
   }
 
   /**
@@ -85,7 +85,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   deleteLogo(orgId: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}/logo', { path: { orgId } }, options);
+    return this.request('DELETE /organizations/{orgId}/logo', { path: [orgId] }, options);
   }
 
   /**
@@ -96,7 +96,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   delete(orgId: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}', { path: { orgId } }, options);
+    return this.request('DELETE /organizations/{orgId}', { path: [orgId] }, options);
   }
 
   /**
@@ -117,7 +117,7 @@ export class Organizations extends Resource {
    * `member_already_exists`, `member_limit_reached`, `email_domain_not_allowed` or a common code.
    */
   join(orgId: string, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/join', { path: { orgId } }, options);
+    return this.request('POST /organizations/{orgId}/join', { path: [orgId] }, options);
   }
 
   /**
@@ -128,7 +128,7 @@ export class Organizations extends Resource {
    * `member_provisioned` or a common code.
    */
   leave(orgId: string, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/leave', { path: { orgId } }, options);
+    return this.request('POST /organizations/{orgId}/leave', { path: [orgId] }, options);
   }
 
   /**
@@ -139,7 +139,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   transfer(orgId: string, owner: Body<'POST /organizations/{orgId}/transfer'>, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/transfer', { path: { orgId }, body: owner }, options);
+    return this.request('POST /organizations/{orgId}/transfer', { path: [orgId], body: owner }, options);
   }
 
   /**
@@ -150,7 +150,7 @@ export class Organizations extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   async switch(orgId: string, options?: CallOptions) {
-    const tokens = await this.request('POST /organizations/{orgId}/switch', { path: { orgId } }, options);
+    const tokens = await this.request('POST /organizations/{orgId}/switch', { path: [orgId] }, options);
     await this.client.session.update(tokens);
     return tokens;
   }
@@ -168,7 +168,7 @@ export class Members extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/members'> = {}, options?: CallOptions) {
-    return this.items('GET /organizations/{orgId}/members', 'members', { path: { orgId }, query }, options);
+    return this.items('GET /organizations/{orgId}/members', 'members', { path: [orgId], query }, options);
   }
 
   /**
@@ -179,7 +179,7 @@ export class Members extends Resource {
    * `member_already_exists`, `member_limit_reached`, `email_domain_not_allowed` or a common code.
    */
   add(orgId: string, member: Body<'POST /organizations/{orgId}/members'>, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/members', { path: { orgId }, body: member }, options);
+    return this.request('POST /organizations/{orgId}/members', { path: [orgId], body: member }, options);
   }
 
   /**
@@ -190,7 +190,7 @@ export class Members extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   get(orgId: string, userId: string, options?: CallOptions) {
-    return this.request('GET /organizations/{orgId}/members/{userId}', { path: { orgId, userId } }, options);
+    return this.request('GET /organizations/{orgId}/members/{userId}', { path: [orgId, userId] }, options);
   }
 
   /**
@@ -218,7 +218,7 @@ export class Members extends Resource {
    * `organization_not_found`, `resource_not_found`, `last_owner`, `member_provisioned` or a common code.
    */
   remove(orgId: string, userId: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}/members/{userId}', { path: { orgId, userId } }, options);
+    return this.request('DELETE /organizations/{orgId}/members/{userId}', { path: [orgId, userId] }, options);
   }
 }
 
@@ -284,7 +284,7 @@ export class Invites extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/invites'> = {}, options?: CallOptions) {
-    return this.items('GET /organizations/{orgId}/invites', 'invites', { path: { orgId }, query }, options);
+    return this.items('GET /organizations/{orgId}/invites', 'invites', { path: [orgId], query }, options);
   }
 
   /**
@@ -296,7 +296,7 @@ export class Invites extends Resource {
    * `email_domain_not_allowed` or a common code.
    */
   create(orgId: string, invite: Body<'POST /organizations/{orgId}/invites'>, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/invites', { path: { orgId }, body: invite }, options);
+    return this.request('POST /organizations/{orgId}/invites', { path: [orgId], body: invite }, options);
   }
 
   /**
@@ -307,11 +307,7 @@ export class Invites extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   resend(orgId: string, inviteId: string, options?: CallOptions) {
-    return this.request(
-      'POST /organizations/{orgId}/invites/{inviteId}/resend',
-      { path: { orgId, inviteId } },
-      options,
-    );
+    return this.request('POST /organizations/{orgId}/invites/{inviteId}/resend', { path: [orgId, inviteId] }, options);
   }
 
   /**
@@ -322,7 +318,7 @@ export class Invites extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   revoke(orgId: string, inviteId: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}/invites/{inviteId}', { path: { orgId, inviteId } }, options);
+    return this.request('DELETE /organizations/{orgId}/invites/{inviteId}', { path: [orgId, inviteId] }, options);
   }
 
   /**
@@ -332,7 +328,7 @@ export class Invites extends Resource {
    * @throws JanuaError with `token_used`, `organization_not_found`, `resource_not_found` or a common code.
    */
   get(token: string, options?: CallOptions) {
-    return this.request('GET /organizations/invites/{token}', { path: { token } }, options);
+    return this.request('GET /organizations/invites/{token}', { path: [token] }, options);
   }
 
   /**
@@ -359,7 +355,7 @@ export class Connections extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/connections'> = {}, options?: CallOptions) {
-    return this.items('GET /organizations/{orgId}/connections', 'connections', { path: { orgId }, query }, options);
+    return this.items('GET /organizations/{orgId}/connections', 'connections', { path: [orgId], query }, options);
   }
 
   /**
@@ -370,7 +366,7 @@ export class Connections extends Resource {
    * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(orgId: string, connection: Body<'POST /organizations/{orgId}/connections'>, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/connections', { path: { orgId }, body: connection }, options);
+    return this.request('POST /organizations/{orgId}/connections', { path: [orgId], body: connection }, options);
   }
 
   /**
@@ -427,7 +423,7 @@ export class Domains extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   list(orgId: string, query: Query<'GET /organizations/{orgId}/domains'> = {}, options?: CallOptions) {
-    return this.items('GET /organizations/{orgId}/domains', 'domains', { path: { orgId }, query }, options);
+    return this.items('GET /organizations/{orgId}/domains', 'domains', { path: [orgId], query }, options);
   }
 
   /**
@@ -438,7 +434,7 @@ export class Domains extends Resource {
    * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found`, `domain_taken` or a common code.
    */
   add(orgId: string, domain: Body<'POST /organizations/{orgId}/domains'>, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/domains', { path: { orgId }, body: domain }, options);
+    return this.request('POST /organizations/{orgId}/domains', { path: [orgId], body: domain }, options);
   }
 
   /**
@@ -450,7 +446,7 @@ export class Domains extends Resource {
    * code.
    */
   verify(orgId: string, domain: string, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/domains/{domain}/verify', { path: { orgId, domain } }, options);
+    return this.request('POST /organizations/{orgId}/domains/{domain}/verify', { path: [orgId, domain] }, options);
   }
 
   /**
@@ -468,7 +464,7 @@ export class Domains extends Resource {
   ) {
     return this.request(
       'PATCH /organizations/{orgId}/domains/{domain}',
-      { path: { orgId, domain }, body: changes },
+      { path: [orgId, domain], body: changes },
       options,
     );
   }
@@ -481,7 +477,7 @@ export class Domains extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   remove(orgId: string, domain: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}/domains/{domain}', { path: { orgId, domain } }, options);
+    return this.request('DELETE /organizations/{orgId}/domains/{domain}', { path: [orgId, domain] }, options);
   }
 }
 
@@ -495,7 +491,7 @@ export class RoleMappings extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   get(orgId: string, options?: CallOptions) {
-    return this.request('GET /organizations/{orgId}/role-mapping', { path: { orgId } }, options);
+    return this.request('GET /organizations/{orgId}/role-mapping', { path: [orgId] }, options);
   }
 
   /**
@@ -507,7 +503,7 @@ export class RoleMappings extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   set(orgId: string, mapping: Body<'PUT /organizations/{orgId}/role-mapping'>, options?: CallOptions) {
-    return this.request('PUT /organizations/{orgId}/role-mapping', { path: { orgId }, body: mapping }, options);
+    return this.request('PUT /organizations/{orgId}/role-mapping', { path: [orgId], body: mapping }, options);
   }
 }
 
@@ -521,7 +517,7 @@ export class SetupLinks extends Resource {
    * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(orgId: string, link: Body<'POST /organizations/{orgId}/setup-links'> = {}, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/setup-links', { path: { orgId }, body: link }, options);
+    return this.request('POST /organizations/{orgId}/setup-links', { path: [orgId], body: link }, options);
   }
 
   /**
@@ -532,7 +528,7 @@ export class SetupLinks extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   revoke(orgId: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}/setup-links', { path: { orgId } }, options);
+    return this.request('DELETE /organizations/{orgId}/setup-links', { path: [orgId] }, options);
   }
 }
 
@@ -546,7 +542,7 @@ export class ScimTokens extends Resource {
    * `mfa_required`, `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   create(orgId: string, token: Body<'POST /organizations/{orgId}/scim/token'> = {}, options?: CallOptions) {
-    return this.request('POST /organizations/{orgId}/scim/token', { path: { orgId }, body: token }, options);
+    return this.request('POST /organizations/{orgId}/scim/token', { path: [orgId], body: token }, options);
   }
 
   /**
@@ -557,6 +553,6 @@ export class ScimTokens extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   revoke(orgId: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}/scim/token', { path: { orgId } }, options);
+    return this.request('DELETE /organizations/{orgId}/scim/token', { path: [orgId] }, options);
   }
 }

@@ -3,6 +3,12 @@ import type { JanuaClient } from '../client.js';
 import { type ItemsKey, list, type Position } from '../list.js';
 import type { CallOptions } from '../transport.js';
 
+/** One value for each parameter in the path of an operation. */
+type PathValues<O> = O extends `${string}}${infer Rest}` ? [string | number, ...PathValues<Rest>] : [];
+
+/** The input of an operation. Its path parameters may be a list, which keeps their names out of the bundle. */
+type ShortInput<O extends Operation> = Input<O> | (Omit<Input<O>, 'path'> & { path: PathValues<O> });
+
 /** A group of operations. */
 export abstract class Resource {
   declare protected readonly client: JanuaClient;
@@ -11,15 +17,15 @@ export abstract class Resource {
     this.client = client;
   }
 
-  protected request<O extends Operation>(operation: O, input: Input<O>, options?: CallOptions) {
-    return this.client.request(operation, input, options);
+  protected request<O extends Operation>(operation: O, input: ShortInput<O>, options?: CallOptions) {
+    return this.client.request(operation, input as Input<O>, options);
   }
 
   /** Requests a list whose items are in the member `key`. */
   protected items<O extends Operation, K extends ItemsKey<Output<O>>>(
     operation: O,
     key: K,
-    input: Input<O>,
+    input: ShortInput<O>,
     options?: CallOptions,
   ) {
     const query = input.query as Position | undefined;

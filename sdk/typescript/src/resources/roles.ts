@@ -34,7 +34,7 @@ export class Roles extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   get(roleId: string, options?: CallOptions) {
-    return this.request('GET /roles/{roleId}', { path: { roleId } }, options);
+    return this.request('GET /roles/{roleId}', { path: [roleId] }, options);
   }
 
   /**
@@ -45,7 +45,7 @@ export class Roles extends Resource {
    * `organization_not_found`, `resource_not_found`, `role_name_reserved` or a common code.
    */
   update(roleId: string, changes: Body<'PATCH /roles/{roleId}'>, options?: CallOptions) {
-    return this.request('PATCH /roles/{roleId}', { path: { roleId }, body: changes }, options);
+    return this.request('PATCH /roles/{roleId}', { path: [roleId], body: changes }, options);
   }
 
   /**
@@ -56,7 +56,7 @@ export class Roles extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   delete(roleId: string, options?: CallOptions) {
-    return this.request('DELETE /roles/{roleId}', { path: { roleId } }, options);
+    return this.request('DELETE /roles/{roleId}', { path: [roleId] }, options);
   }
 
   /**
@@ -67,7 +67,7 @@ export class Roles extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
    */
   addMember(roleId: string, member: Body<'POST /roles/{roleId}/members'>, options?: CallOptions) {
-    return this.request('POST /roles/{roleId}/members', { path: { roleId }, body: member }, options);
+    return this.request('POST /roles/{roleId}/members', { path: [roleId], body: member }, options);
   }
 
   /**
@@ -78,7 +78,7 @@ export class Roles extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found`, `last_owner` or a common code.
    */
   removeMember(roleId: string, userId: string, options?: CallOptions) {
-    return this.request('DELETE /roles/{roleId}/members/{userId}', { path: { roleId, userId } }, options);
+    return this.request('DELETE /roles/{roleId}/members/{userId}', { path: [roleId, userId] }, options);
   }
 }
 
@@ -112,7 +112,7 @@ export class TenantRoles extends Resource {
    * or a common code.
    */
   update(key: string, changes: Body<'PATCH /tenant/roles/{key}'>, options?: CallOptions) {
-    return this.request('PATCH /tenant/roles/{key}', { path: { key }, body: changes }, options);
+    return this.request('PATCH /tenant/roles/{key}', { path: [key], body: changes }, options);
   }
 
   /**
@@ -122,7 +122,7 @@ export class TenantRoles extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(key: string, options?: CallOptions) {
-    return this.request('DELETE /tenant/roles/{key}', { path: { key } }, options);
+    return this.request('DELETE /tenant/roles/{key}', { path: [key] }, options);
   }
 }
 
@@ -156,7 +156,7 @@ export class Permissions extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   update(permissionId: string, changes: Body<'PATCH /permissions/{permissionId}'>, options?: CallOptions) {
-    return this.request('PATCH /permissions/{permissionId}', { path: { permissionId }, body: changes }, options);
+    return this.request('PATCH /permissions/{permissionId}', { path: [permissionId], body: changes }, options);
   }
 
   /**
@@ -166,6 +166,6 @@ export class Permissions extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(permissionId: string, options?: CallOptions) {
-    return this.request('DELETE /permissions/{permissionId}', { path: { permissionId } }, options);
+    return this.request('DELETE /permissions/{permissionId}', { path: [permissionId] }, options);
   }
 }

@@ -54,7 +54,7 @@ export class Scim extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   resourceType(name: string, options?: CallOptions) {
-    return this.request('GET /scim/v2/ResourceTypes/{name}', { path: { name } }, options);
+    return this.request('GET /scim/v2/ResourceTypes/{name}', { path: [name] }, options);
   }
 
   /**
@@ -74,7 +74,7 @@ export class Scim extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   schema(urn: string, options?: CallOptions) {
-    return this.request('GET /scim/v2/Schemas/{urn}', { path: { urn } }, options);
+    return this.request('GET /scim/v2/Schemas/{urn}', { path: [urn] }, options);
   }
 }
 
@@ -116,7 +116,7 @@ export class ScimUsers extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   get(userId: string, query: Query<'GET /scim/v2/Users/{userId}'> = {}, options?: CallOptions) {
-    return this.request('GET /scim/v2/Users/{userId}', { path: { userId }, query }, options);
+    return this.request('GET /scim/v2/Users/{userId}', { path: [userId], query }, options);
   }
 
   /**
@@ -126,7 +126,7 @@ export class ScimUsers extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   replace(userId: string, user: Body<'PUT /scim/v2/Users/{userId}'>, options?: CallOptions) {
-    return this.request('PUT /scim/v2/Users/{userId}', { path: { userId }, body: user }, options);
+    return this.request('PUT /scim/v2/Users/{userId}', { path: [userId], body: user }, options);
   }
 
   /**
@@ -136,7 +136,7 @@ export class ScimUsers extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   patch(userId: string, operations: Body<'PATCH /scim/v2/Users/{userId}'>, options?: CallOptions) {
-    return this.request('PATCH /scim/v2/Users/{userId}', { path: { userId }, body: operations }, options);
+    return this.request('PATCH /scim/v2/Users/{userId}', { path: [userId], body: operations }, options);
   }
 
   /**
@@ -146,7 +146,7 @@ export class ScimUsers extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   delete(userId: string, options?: CallOptions) {
-    return this.request('DELETE /scim/v2/Users/{userId}', { path: { userId } }, options);
+    return this.request('DELETE /scim/v2/Users/{userId}', { path: [userId] }, options);
   }
 }
 
@@ -188,7 +188,7 @@ export class ScimGroups extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   get(groupId: string, query: Query<'GET /scim/v2/Groups/{groupId}'> = {}, options?: CallOptions) {
-    return this.request('GET /scim/v2/Groups/{groupId}', { path: { groupId }, query }, options);
+    return this.request('GET /scim/v2/Groups/{groupId}', { path: [groupId], query }, options);
   }
 
   /**
@@ -198,7 +198,7 @@ export class ScimGroups extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   replace(groupId: string, group: Body<'PUT /scim/v2/Groups/{groupId}'>, options?: CallOptions) {
-    return this.request('PUT /scim/v2/Groups/{groupId}', { path: { groupId }, body: group }, options);
+    return this.request('PUT /scim/v2/Groups/{groupId}', { path: [groupId], body: group }, options);
   }
 
   /**
@@ -208,7 +208,7 @@ export class ScimGroups extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   patch(groupId: string, operations: Body<'PATCH /scim/v2/Groups/{groupId}'>, options?: CallOptions) {
-    return this.request('PATCH /scim/v2/Groups/{groupId}', { path: { groupId }, body: operations }, options);
+    return this.request('PATCH /scim/v2/Groups/{groupId}', { path: [groupId], body: operations }, options);
   }
 
   /**
@@ -218,6 +218,6 @@ export class ScimGroups extends Resource {
    * @throws JanuaError with the `scimType` of RFC 7644 §3.12 as its code, or one such as `http_404`.
    */
   delete(groupId: string, options?: CallOptions) {
-    return this.request('DELETE /scim/v2/Groups/{groupId}', { path: { groupId } }, options);
+    return this.request('DELETE /scim/v2/Groups/{groupId}', { path: [groupId] }, options);
   }
 }

@@ -90,7 +90,7 @@ export class Service extends Resource {
    * @throws JanuaError with `resource_not_found` or a common code.
    */
   tenantJwks(tenantId: string, options?: CallOptions) {
-    return this.request('GET /tenants/{tenantId}/.well-known/jwks.json', { path: { tenantId } }, options);
+    return this.request('GET /tenants/{tenantId}/.well-known/jwks.json', { path: [tenantId] }, options);
   }
 
   /**

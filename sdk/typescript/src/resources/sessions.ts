@@ -53,7 +53,7 @@ export class Sessions extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revoke(sessionId: string, options?: CallOptions) {
-    return this.request('DELETE /sessions/{sessionId}', { path: { sessionId } }, options);
+    return this.request('DELETE /sessions/{sessionId}', { path: [sessionId] }, options);
   }
 
   /**

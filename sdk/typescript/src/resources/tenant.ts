@@ -100,7 +100,7 @@ export class CurrentTenant extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   getTexts(language: string, options?: CallOptions) {
-    return this.request('GET /tenant/texts/{language}', { path: { language } }, options);
+    return this.request('GET /tenant/texts/{language}', { path: [language] }, options);
   }
 
   /**
@@ -110,7 +110,7 @@ export class CurrentTenant extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   setTexts(language: string, body: Body<'PUT /tenant/texts/{language}'>, options?: CallOptions) {
-    return this.request('PUT /tenant/texts/{language}', { path: { language }, body }, options);
+    return this.request('PUT /tenant/texts/{language}', { path: [language], body }, options);
   }
 
   /**
@@ -120,7 +120,7 @@ export class CurrentTenant extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   deleteTexts(language: string, options?: CallOptions) {
-    return this.request('DELETE /tenant/texts/{language}', { path: { language } }, options);
+    return this.request('DELETE /tenant/texts/{language}', { path: [language] }, options);
   }
 
   /**
@@ -130,7 +130,7 @@ export class CurrentTenant extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   uploadLogo(scheme: 'light' | 'dark' | 'favicon', body: Body<'PUT /tenant/logos/{scheme}'>, options?: CallOptions) {
-    return this.request('PUT /tenant/logos/{scheme}', { path: { scheme }, body }, options);
+    return this.request('PUT /tenant/logos/{scheme}', { path: [scheme], body }, options);
   }
 
   /**
@@ -140,7 +140,7 @@ export class CurrentTenant extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
    */
   deleteLogo(scheme: 'light' | 'dark' | 'favicon', options?: CallOptions) {
-    return this.request('DELETE /tenant/logos/{scheme}', { path: { scheme } }, options);
+    return this.request('DELETE /tenant/logos/{scheme}', { path: [scheme] }, options);
   }
 
   /**
@@ -201,6 +201,6 @@ export class CurrentTenant extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `deletion_not_allowed` or a common code.
    */
   deleteSamlCertificate(certificateId: string, options?: CallOptions) {
-    return this.request('DELETE /tenant/saml/certificates/{certificateId}', { path: { certificateId } }, options);
+    return this.request('DELETE /tenant/saml/certificates/{certificateId}', { path: [certificateId] }, options);
   }
 }

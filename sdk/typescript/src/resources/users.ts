@@ -27,7 +27,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   groups(userId: string, query: Query<'GET /users/{userId}/groups'> = {}, options?: CallOptions) {
-    return this.items('GET /users/{userId}/groups', 'groups', { path: { userId }, query }, options);
+    return this.items('GET /users/{userId}/groups', 'groups', { path: [userId], query }, options);
   }
 
   /**
@@ -48,7 +48,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   get(userId: string, options?: CallOptions) {
-    return this.request('GET /users/{userId}', { path: { userId } }, options);
+    return this.request('GET /users/{userId}', { path: [userId] }, options);
   }
 
   /**
@@ -60,7 +60,7 @@ export class Users extends Resource {
    * code.
    */
   update(userId: string, changes: Body<'PATCH /users/{userId}'>, options?: CallOptions) {
-    return this.request('PATCH /users/{userId}', { path: { userId }, body: changes }, options);
+    return this.request('PATCH /users/{userId}', { path: [userId], body: changes }, options);
   }
 
   /**
@@ -70,7 +70,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   uploadAvatar(userId: string, body: Body<'PUT /users/{userId}/avatar'>, options?: CallOptions) {
-    return this.request('PUT /users/{userId}/avatar', { path: { userId }, body }, options);
+    return this.request('PUT /users/{userId}/avatar', { path: [userId], body }, options);
   }
 
   /**
@@ -80,7 +80,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   deleteAvatar(userId: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}/avatar', { path: { userId } }, options);
+    return this.request('DELETE /users/{userId}/avatar', { path: [userId] }, options);
   }
 
   /**
@@ -90,7 +90,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `last_owner` or a common code.
    */
   delete(userId: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}', { path: { userId } }, options);
+    return this.request('DELETE /users/{userId}', { path: [userId] }, options);
   }
 
   /**
@@ -111,7 +111,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   suspend(userId: string, options?: CallOptions) {
-    return this.request('POST /users/{userId}/suspend', { path: { userId } }, options);
+    return this.request('POST /users/{userId}/suspend', { path: [userId] }, options);
   }
 
   /**
@@ -121,7 +121,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `member_limit_reached` or a common code.
    */
   reactivate(userId: string, options?: CallOptions) {
-    return this.request('POST /users/{userId}/reactivate', { path: { userId } }, options);
+    return this.request('POST /users/{userId}/reactivate', { path: [userId] }, options);
   }
 
   /**
@@ -131,7 +131,7 @@ export class Users extends Resource {
    * @throws JanuaError with `approval_required`, `insufficient_permissions`, `resource_not_found` or a common code.
    */
   impersonate(userId: string, body: Body<'POST /users/{userId}/impersonations'>, options?: CallOptions) {
-    return this.request('POST /users/{userId}/impersonations', { path: { userId }, body }, options);
+    return this.request('POST /users/{userId}/impersonations', { path: [userId], body }, options);
   }
 
   /**
@@ -141,7 +141,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   unlock(userId: string, options?: CallOptions) {
-    return this.request('POST /users/{userId}/unlock', { path: { userId } }, options);
+    return this.request('POST /users/{userId}/unlock', { path: [userId] }, options);
   }
 
   /**
@@ -151,7 +151,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   resetMfa(userId: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}/mfa', { path: { userId } }, options);
+    return this.request('DELETE /users/{userId}/mfa', { path: [userId] }, options);
   }
 
   /**
@@ -161,7 +161,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `managed_by_directory`, `resource_not_found` or a common code.
    */
   reset(userId: string, options?: CallOptions) {
-    return this.request('POST /users/{userId}/reset', { path: { userId } }, options);
+    return this.request('POST /users/{userId}/reset', { path: [userId] }, options);
   }
 
   /**
@@ -171,7 +171,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   sessions(userId: string, options?: CallOptions) {
-    return this.items('GET /users/{userId}/sessions', 'sessions', { path: { userId } }, options);
+    return this.items('GET /users/{userId}/sessions', 'sessions', { path: [userId] }, options);
   }
 
   /**
@@ -181,7 +181,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revokeSessions(userId: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}/sessions', { path: { userId } }, options);
+    return this.request('DELETE /users/{userId}/sessions', { path: [userId] }, options);
   }
 
   /**
@@ -191,7 +191,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   revokeSession(userId: string, sessionId: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}/sessions/{sessionId}', { path: { userId, sessionId } }, options);
+    return this.request('DELETE /users/{userId}/sessions/{sessionId}', { path: [userId, sessionId] }, options);
   }
 
   /**
@@ -201,7 +201,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   overview(userId: string, options?: CallOptions) {
-    return this.request('GET /users/{userId}/overview', { path: { userId } }, options);
+    return this.request('GET /users/{userId}/overview', { path: [userId] }, options);
   }
 
   /**
@@ -211,7 +211,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   checkLogin(userId: string, query: Query<'GET /users/{userId}/login-check'> = {}, options?: CallOptions) {
-    return this.request('GET /users/{userId}/login-check', { path: { userId }, query }, options);
+    return this.request('GET /users/{userId}/login-check', { path: [userId], query }, options);
   }
 
   /**
@@ -221,7 +221,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   export(userId: string, query: Query<'GET /users/{userId}/export'> = {}, options?: CallOptions) {
-    return this.request('GET /users/{userId}/export', { path: { userId }, query }, options);
+    return this.request('GET /users/{userId}/export', { path: [userId], query }, options);
   }
 
   /**
@@ -231,7 +231,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   applications(userId: string, query: Query<'GET /users/{userId}/applications'> = {}, options?: CallOptions) {
-    return this.items('GET /users/{userId}/applications', 'applications', { path: { userId }, query }, options);
+    return this.items('GET /users/{userId}/applications', 'applications', { path: [userId], query }, options);
   }
 
   /**
@@ -241,7 +241,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   mfa(userId: string, options?: CallOptions) {
-    return this.request('GET /users/{userId}/mfa', { path: { userId } }, options);
+    return this.request('GET /users/{userId}/mfa', { path: [userId] }, options);
   }
 
   /**
@@ -251,7 +251,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   passkeys(userId: string, options?: CallOptions) {
-    return this.items('GET /users/{userId}/passkeys', 'passkeys', { path: { userId } }, options);
+    return this.items('GET /users/{userId}/passkeys', 'passkeys', { path: [userId] }, options);
   }
 
   /**
@@ -261,7 +261,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   deletePasskey(userId: string, credentialId: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}/passkeys/{credentialId}', { path: { userId, credentialId } }, options);
+    return this.request('DELETE /users/{userId}/passkeys/{credentialId}', { path: [userId, credentialId] }, options);
   }
 
   /**
@@ -271,7 +271,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   identities(userId: string, options?: CallOptions) {
-    return this.items('GET /users/{userId}/identities', 'identities', { path: { userId } }, options);
+    return this.items('GET /users/{userId}/identities', 'identities', { path: [userId] }, options);
   }
 
   /**
@@ -282,7 +282,7 @@ export class Users extends Resource {
    * code.
    */
   providerToken(userId: string, provider: string, options?: CallOptions) {
-    return this.request('GET /users/{userId}/identities/{provider}/token', { path: { userId, provider } }, options);
+    return this.request('GET /users/{userId}/identities/{provider}/token', { path: [userId, provider] }, options);
   }
 
   /**
@@ -292,7 +292,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   unlinkIdentity(userId: string, provider: string, options?: CallOptions) {
-    return this.request('DELETE /users/{userId}/identities/{provider}', { path: { userId, provider } }, options);
+    return this.request('DELETE /users/{userId}/identities/{provider}', { path: [userId, provider] }, options);
   }
 
   /**
@@ -302,7 +302,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `resource_not_found` or a common code.
    */
   organizations(userId: string, options?: CallOptions) {
-    return this.items('GET /users/{userId}/organizations', 'organizations', { path: { userId } }, options);
+    return this.items('GET /users/{userId}/organizations', 'organizations', { path: [userId] }, options);
   }
 
   /**
@@ -313,7 +313,7 @@ export class Users extends Resource {
    * `resource_not_found` or a common code.
    */
   sendMail(userId: string, mail: Body<'POST /users/{userId}/mails'>, options?: CallOptions) {
-    return this.request('POST /users/{userId}/mails', { path: { userId }, body: mail }, options);
+    return this.request('POST /users/{userId}/mails', { path: [userId], body: mail }, options);
   }
 
   /**
@@ -323,7 +323,7 @@ export class Users extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `managed_by_directory`, `resource_not_found` or a common code.
    */
   sendWelcome(userId: string, options?: CallOptions) {
-    return this.request('POST /users/{userId}/welcome', { path: { userId } }, options);
+    return this.request('POST /users/{userId}/welcome', { path: [userId] }, options);
   }
 
   /**
@@ -334,7 +334,7 @@ export class Users extends Resource {
    * `resource_not_found` or a common code.
    */
   createPasswordLink(userId: string, options?: CallOptions) {
-    return this.request('POST /users/{userId}/password-link', { path: { userId } }, options);
+    return this.request('POST /users/{userId}/password-link', { path: [userId] }, options);
   }
 
   /**
@@ -346,7 +346,7 @@ export class Users extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   checkPermissions(userId: string, check: Body<'POST /users/{userId}/permissions/check'>, options?: CallOptions) {
-    return this.request('POST /users/{userId}/permissions/check', { path: { userId }, body: check }, options);
+    return this.request('POST /users/{userId}/permissions/check', { path: [userId], body: check }, options);
   }
 
   /**
@@ -358,6 +358,6 @@ export class Users extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   listPermissions(userId: string, body: Body<'POST /users/{userId}/permissions/list'> = {}, options?: CallOptions) {
-    return this.request('POST /users/{userId}/permissions/list', { path: { userId }, body }, options);
+    return this.request('POST /users/{userId}/permissions/list', { path: [userId], body }, options);
   }
 }

@@ -34,7 +34,7 @@ export class Webhooks extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   get(webhookId: string, options?: CallOptions) {
-    return this.request('GET /webhooks/{webhookId}', { path: { webhookId } }, options);
+    return this.request('GET /webhooks/{webhookId}', { path: [webhookId] }, options);
   }
 
   /**
@@ -45,7 +45,7 @@ export class Webhooks extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found`, `managed_resource` or a common code.
    */
   update(webhookId: string, changes: Body<'PATCH /webhooks/{webhookId}'>, options?: CallOptions) {
-    return this.request('PATCH /webhooks/{webhookId}', { path: { webhookId }, body: changes }, options);
+    return this.request('PATCH /webhooks/{webhookId}', { path: [webhookId], body: changes }, options);
   }
 
   /**
@@ -57,7 +57,7 @@ export class Webhooks extends Resource {
    * `organization_not_found`, `resource_not_found`, `managed_resource` or a common code.
    */
   delete(webhookId: string, options?: CallOptions) {
-    return this.request('DELETE /webhooks/{webhookId}', { path: { webhookId } }, options);
+    return this.request('DELETE /webhooks/{webhookId}', { path: [webhookId] }, options);
   }
 
   /**
@@ -69,7 +69,7 @@ export class Webhooks extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   test(webhookId: string, options?: CallOptions) {
-    return this.request('POST /webhooks/{webhookId}/test', { path: { webhookId } }, options);
+    return this.request('POST /webhooks/{webhookId}/test', { path: [webhookId] }, options);
   }
 
   /**
@@ -81,7 +81,7 @@ export class Webhooks extends Resource {
    * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
    */
   rotateSecret(webhookId: string, options?: CallOptions) {
-    return this.request('POST /webhooks/{webhookId}/rotate-secret', { path: { webhookId } }, options);
+    return this.request('POST /webhooks/{webhookId}/rotate-secret', { path: [webhookId] }, options);
   }
 
   /**
@@ -93,7 +93,7 @@ export class Webhooks extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   deliveries(webhookId: string, query: Query<'GET /webhooks/{webhookId}/deliveries'> = {}, options?: CallOptions) {
-    return this.items('GET /webhooks/{webhookId}/deliveries', 'deliveries', { path: { webhookId }, query }, options);
+    return this.items('GET /webhooks/{webhookId}/deliveries', 'deliveries', { path: [webhookId], query }, options);
   }
 
   /**
@@ -118,7 +118,7 @@ export class Webhooks extends Resource {
    * `organization_not_found`, `resource_not_found` or a common code.
    */
   replay(webhookId: string, span: Body<'POST /webhooks/{webhookId}/replay'>, options?: CallOptions) {
-    return this.request('POST /webhooks/{webhookId}/replay', { path: { webhookId }, body: span }, options);
+    return this.request('POST /webhooks/{webhookId}/replay', { path: [webhookId], body: span }, options);
   }
 
   /**
