@@ -27,7 +27,8 @@ Descriptor.properties.type.enum = ['public-key'];
 Parameters.properties.type.enum = ['public-key'];
 
 // A pattern would become `string`, and a comparison of `type` would narrow nothing. `events.ts` adds the product's types.
-const { properties: event } = document.components.schemas.Event ?? document.components.schemas.Events.properties.events.items;
+const { properties: event } =
+  document.components.schemas.Event ?? document.components.schemas.Events.properties.events.items;
 event.type = { ...event.type.anyOf[0], description: event.type.description };
 
 // The generator splits each type with a write-only field in two, and then loses `jwks` of a client.

@@ -110,6 +110,9 @@ async fn the_rules_of_the_organization_apply() {
     product.must("PATCH ~", json!({ "settings": { "allowedDomains": ["example.com"] } })).await;
     assert_eq!(product.joinable(&ada).await, json!([]));
     product.join(&ada).await.expect_error(422, "email_domain_not_allowed");
+    let owner = Reader::of(&product, "alice").await;
+    let page = owner.get(&format!("/ui/organization/domains?organization={}", product.acme)).await;
+    assert!(body(&page).contains("does not accept addresses of this domain"));
     let rules = json!({ "allowedDomains": [], "ssoRequired": true });
     product.must("PATCH ~", json!({ "settings": rules })).await;
     product.join(&ada).await.expect_error(403, "sso_required");

@@ -40,6 +40,8 @@ struct DomainsPage<'a> {
 struct DomainRow {
     domain: Domain,
     txt_name: String,
+    /// True if `allowedDomains` keeps the users of this domain out.
+    is_excluded: bool,
     /// True if the error of the submitted form concerns this domain.
     has_error: bool,
 }
@@ -93,6 +95,7 @@ impl OrganizationForm for DomainsForm {
         let is_new = self.action == "add";
         let row = |domain: Domain| DomainRow {
             txt_name: txt_name(&domain.domain),
+            is_excluded: !organization.accepts_address(Some(&format!("user@{}", domain.domain))),
             has_error: !is_new && domain.domain == self.domain,
             domain,
         };

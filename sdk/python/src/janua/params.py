@@ -168,7 +168,10 @@ class CallbackRequest(TypedDict):
     iss: NotRequired[str | None]
     """Issuer identifier, if the provider sends one (RFC 9207)."""
     state: NotRequired[str | None]
-    """The parameter `state` that your page has received with the code. Required if there was one."""
+    """
+    The parameter `state` that your page has received with the code. Required if there was one.
+    Compare it first with the one that you have stored for this visitor.
+    """
 
 
 class ChangeClusterRequest(TypedDict):

@@ -790,11 +790,11 @@ export type BeginRestoreRequest = {
 };
 
 /**
- * Authorization response that the provider sent to the page.
+ * Authorization response that the page has received.
  */
 export type CallbackRequest = {
     /**
-     * Authorization code that the provider has sent to your page.
+     * The parameter `code` that your page has received, from Janua or directly from the provider.
      */
     code: string;
     /**
@@ -811,9 +811,10 @@ export type CallbackRequest = {
      */
     iss?: string | null;
     /**
-     * The parameter `state` that the provider has sent with the code.
+     * The parameter `state` that your page has received with the code. Required if there was one.
+     * Compare it first with the one that you have stored for this visitor.
      */
-    state: string;
+    state?: string | null;
 };
 
 /**
@@ -2248,6 +2249,10 @@ export type ConfigureRequest = {
              */
             privacyUrl?: string | null;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -2378,6 +2383,10 @@ export type ConfigureRequest = {
                  * Only for `apple`: id of `privateKey`.
                  */
                 keyId?: string | null;
+                /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
@@ -2565,6 +2574,23 @@ export type ConfigureRequest = {
          */
         webauthn?: {
             /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
+            /**
              * Origins of the pages that may use passkeys.
              */
             origins?: Array<string> | null;
@@ -2629,7 +2655,7 @@ export type ConfirmLoginRequest = {
  */
 export type ConfirmPhoneRequest = {
     /**
-     * Six-digit code from the text message. It is valid for ten minutes.
+     * Six-digit code from the text message, in the digits of any script. It is valid for ten minutes.
      */
     code: string;
 };
@@ -3272,6 +3298,10 @@ export type CreateTenantRequest = {
              */
             privacyUrl?: string | null;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -3402,6 +3432,10 @@ export type CreateTenantRequest = {
                  * Only for `apple`: id of `privateKey`.
                  */
                 keyId?: string | null;
+                /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
@@ -3588,6 +3622,23 @@ export type CreateTenantRequest = {
          * Configuration of passkeys.
          */
         webauthn?: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -3941,6 +3992,10 @@ export type CurrentTenant = Tenant & {
              */
             privacyUrl: string;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl: string;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
@@ -4071,6 +4126,10 @@ export type CurrentTenant = Tenant & {
                  * Only for `apple`: id of `privateKey`.
                  */
                 keyId: string;
+                /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds: Array<string>;
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
@@ -4257,6 +4316,23 @@ export type CurrentTenant = Tenant & {
          * Configuration of passkeys.
          */
         webauthn: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }>;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -5645,6 +5721,32 @@ export type HostCertificates = {
 };
 
 /**
+ * Request to log in with an ID token.
+ */
+export type IdTokenRequest = {
+    /**
+     * The `deviceToken` of an earlier login on this device. An invalid token is ignored.
+     */
+    deviceToken?: string | null;
+    /**
+     * Given name for a new account, if the token has none. Apple gives it only to the app.
+     */
+    firstName?: string | null;
+    /**
+     * ID token from the provider's dialog.
+     */
+    idToken: string;
+    /**
+     * Family name for a new account, if the token has none.
+     */
+    lastName?: string | null;
+    /**
+     * The nonce as Janua has returned it, also if the token has its hash.
+     */
+    nonce: string;
+};
+
+/**
  * The identities of the user.
  */
 export type IdentityList = {
@@ -6863,10 +6965,6 @@ export type LogInRequest = {
  */
 export type LogOutRequest = {
     /**
-     * The `Idempotency-Key` with which you refresh that token. The logout then also works after a lost response to the refresh.
-     */
-    refreshKey?: string | null;
-    /**
      * Refresh token of the session to end. Without it, the session of the access token ends.
      */
     refreshToken?: string | null;
@@ -7223,6 +7321,20 @@ export type MoveTenantRequest = {
      * The target. The tenant's present shard cancels a move.
      */
     shard: number;
+};
+
+/**
+ * The nonce of one native login.
+ */
+export type NativeNonce = {
+    /**
+     * Time at which the nonce expires, after ten minutes.
+     */
+    expiresAt: string;
+    /**
+     * Value to pass to the provider's dialog, unchanged or as its SHA-256 in hexadecimal.
+     */
+    nonce: string;
 };
 
 /**
@@ -8415,7 +8527,7 @@ export type RecoveryKey = {
  */
 export type RefreshTokenRequest = {
     /**
-     * Latest refresh token of the session. It works once; the response has the next one.
+     * Latest refresh token of the session. The response has the next one. It works until that one is used.
      */
     refreshToken: string;
 };
@@ -10374,6 +10486,10 @@ export type Tenant = {
              */
             privacyUrl: string;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl: string;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
@@ -10504,6 +10620,10 @@ export type Tenant = {
                  * Only for `apple`: id of `privateKey`.
                  */
                 keyId: string;
+                /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds: Array<string>;
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
@@ -10690,6 +10810,23 @@ export type Tenant = {
          * Configuration of passkeys.
          */
         webauthn: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }>;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -11018,6 +11155,10 @@ export type TenantWithKeys = {
              */
             privacyUrl: string;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl: string;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl: string;
@@ -11148,6 +11289,10 @@ export type TenantWithKeys = {
                  * Only for `apple`: id of `privateKey`.
                  */
                 keyId: string;
+                /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds: Array<string>;
                 /**
                  * Rule for new accounts through the provider; `null` for the tenant's.
                  */
@@ -11334,6 +11479,23 @@ export type TenantWithKeys = {
          * Configuration of passkeys.
          */
         webauthn: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }>;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds: Array<string>;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -12658,6 +12820,10 @@ export type ConfigureRequestWritable = {
              */
             privacyUrl?: string | null;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -12800,6 +12966,10 @@ export type ConfigureRequestWritable = {
                  * Only for `apple`: id of `privateKey`.
                  */
                 keyId?: string | null;
+                /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
                 /**
                  * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
                  */
@@ -12994,6 +13164,23 @@ export type ConfigureRequestWritable = {
          * Configuration of passkeys.
          */
         webauthn?: {
+            /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
             /**
              * Origins of the pages that may use passkeys.
              */
@@ -13098,6 +13285,10 @@ export type CreateTenantRequestWritable = {
              */
             privacyUrl?: string | null;
             /**
+             * HTTPS URL of a stylesheet that the hosted pages load after their own; empty for none.
+             */
+            stylesheetUrl?: string | null;
+            /**
              * URL of your terms of service, to which the hosted pages link; empty for none.
              */
             termsUrl?: string | null;
@@ -13240,6 +13431,10 @@ export type CreateTenantRequestWritable = {
                  * Only for `apple`: id of `privateKey`.
                  */
                 keyId?: string | null;
+                /**
+                 * Client ids of your mobile apps, whose ID tokens sign users in; empty for no native login.
+                 */
+                nativeClientIds?: Array<string> | null;
                 /**
                  * Only for `apple`: P-256 key as PEM, in place of `clientSecret`. It is never returned.
                  */
@@ -13435,6 +13630,23 @@ export type CreateTenantRequestWritable = {
          */
         webauthn?: {
             /**
+             * Your Android apps that may use passkeys.
+             */
+            androidApps?: Array<{
+                /**
+                 * Application id of the app.
+                 */
+                packageName: string;
+                /**
+                 * SHA-256 fingerprints of its signing certificates.
+                 */
+                sha256Fingerprints: Array<string>;
+            }> | null;
+            /**
+             * Your Apple apps that may use passkeys, each as team id and bundle id.
+             */
+            appleAppIds?: Array<string> | null;
+            /**
              * Origins of the pages that may use passkeys.
              */
             origins?: Array<string> | null;
@@ -13461,6 +13673,70 @@ export type CreateTenantRequestWritable = {
      */
     storageQuota?: number | null;
 };
+
+export type GetWellKnownAppleAppSiteAssociationData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/.well-known/apple-app-site-association';
+};
+
+export type GetWellKnownAppleAppSiteAssociationResponses = {
+    /**
+     * Apple's file of associated domains.
+     */
+    200: {
+        /**
+         * The apps that may use the passkeys of the domain.
+         */
+        webcredentials: {
+            /**
+             * The setting `webauthn.appleAppIds`.
+             */
+            apps: Array<string>;
+        };
+    };
+};
+
+export type GetWellKnownAppleAppSiteAssociationResponse = GetWellKnownAppleAppSiteAssociationResponses[keyof GetWellKnownAppleAppSiteAssociationResponses];
+
+export type GetWellKnownAssetlinksJsonData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/.well-known/assetlinks.json';
+};
+
+export type GetWellKnownAssetlinksJsonResponses = {
+    /**
+     * Success
+     */
+    200: Array<{
+        /**
+         * The permissions of the app.
+         */
+        relation: Array<string>;
+        /**
+         * An entry of the setting `webauthn.androidApps`.
+         */
+        target: {
+            /**
+             * Always `android_app`.
+             */
+            namespace: string;
+            /**
+             * Application id of the app.
+             */
+            package_name: string;
+            /**
+             * SHA-256 fingerprints of its signing certificates.
+             */
+            sha256_cert_fingerprints: Array<string>;
+        };
+    }>;
+};
+
+export type GetWellKnownAssetlinksJsonResponse = GetWellKnownAssetlinksJsonResponses[keyof GetWellKnownAssetlinksJsonResponses];
 
 export type GetWellKnownAuditKeysJsonData = {
     body?: never;
@@ -15549,6 +15825,30 @@ export type PostAuthOauthProviderCallbackResponses = {
 
 export type PostAuthOauthProviderCallbackResponse = PostAuthOauthProviderCallbackResponses[keyof PostAuthOauthProviderCallbackResponses];
 
+export type PostAuthOauthProviderIdTokenData = {
+    body: IdTokenRequest;
+    path: {
+        provider: string;
+    };
+    query?: never;
+    url: '/auth/oauth/{provider}/id-token';
+};
+
+export type PostAuthOauthProviderIdTokenResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: FederatedLogIn;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAuthOauthProviderIdTokenResponse = PostAuthOauthProviderIdTokenResponses[keyof PostAuthOauthProviderIdTokenResponses];
+
 export type PostAuthOauthProviderLinkData = {
     body: LinkProviderRequest;
     path: {
@@ -15572,6 +15872,30 @@ export type PostAuthOauthProviderLinkResponses = {
 };
 
 export type PostAuthOauthProviderLinkResponse = PostAuthOauthProviderLinkResponses[keyof PostAuthOauthProviderLinkResponses];
+
+export type PostAuthOauthProviderNonceData = {
+    body?: never;
+    path: {
+        provider: string;
+    };
+    query?: never;
+    url: '/auth/oauth/{provider}/nonce';
+};
+
+export type PostAuthOauthProviderNonceResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: NativeNonce;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAuthOauthProviderNonceResponse = PostAuthOauthProviderNonceResponses[keyof PostAuthOauthProviderNonceResponses];
 
 export type PostAuthPasskeysAuthenticateBeginData = {
     body?: BeginLogInRequest;

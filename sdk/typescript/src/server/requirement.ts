@@ -47,6 +47,8 @@ export function parseRequirement(required: unknown[]): Requirement {
 /** Rejects a name that no feature can have. */
 export function assertFeature(name: unknown): void {
   if (typeof name !== 'string' || !FEATURE.test(name)) {
-    throw new TypeError('A feature is sso, scim, domains, webhooks, or app: with 1 to 60 of a-z0-9_.- as in app:reports');
+    throw new TypeError(
+      'A feature is sso, scim, domains, webhooks, or app: with 1 to 60 of a-z0-9_.- as in app:reports',
+    );
   }
 }

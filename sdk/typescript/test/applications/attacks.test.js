@@ -77,11 +77,7 @@ async function attack(context, name) {
       assert.equal(await statusOf(agent), 303);
     }
     // Another subdomain can set only cookies without the prefix.
-    agent.cookies = new Map([
-      ...others,
-      [cookie.replace('__Host-', ''), value],
-      [`\u00a0${cookie}`, value],
-    ]);
+    agent.cookies = new Map([...others, [cookie.replace('__Host-', ''), value], [`\u00a0${cookie}`, value]]);
     assert.equal(await statusOf(agent), 303);
   });
 

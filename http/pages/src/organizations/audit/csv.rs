@@ -10,7 +10,8 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
 /// Maximum number of characters of a value. The details of a group can list thousands of members.
-const MAX_CELL_LENGTH: usize = 1000;
+/// Those of a product's event always fit.
+const MAX_CELL_LENGTH: usize = 5000;
 
 /// The columns that follow those of the page, by their names in the API.
 const FIELDS: [&str; 4] = ["userAgent", "eventType", "userId", "id"];
