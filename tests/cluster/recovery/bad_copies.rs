@@ -105,12 +105,14 @@ async fn a_replica_that_cannot_start_because_of_its_log_is_rebuilt() {
     };
     cluster.wait_until_replicated().await;
     let alice = third.register("alice").await;
-    stored(&alice.email).await;
+    // Only one entry has this name. Background work can repeat an email address in the last batch.
+    alice.session.creates_organization("Damaged Ltd").await;
+    stored("Damaged Ltd").await;
     stored(&third.register("bob").await.email).await;
     third.create_tenant("later-tenant").await;
     stored("later-tenant").await;
     third.kill_9();
-    damage::change_log_entry(third, &alice.email).expect("an entry");
+    damage::change_log_entry(third, "Damaged Ltd").expect("an entry");
     std::fs::remove_dir_all(third.data_dir().join("state")).unwrap();
     third.restart().await;
     third.log.wait_for("a replica is bad and serves nothing").await;
