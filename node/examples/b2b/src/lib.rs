@@ -9,7 +9,6 @@ use axum::routing::{get, post};
 use axum::{Router, http::StatusCode};
 use janua::api::{Member, NewEvent, NewInvitation, Role, json};
 use janua::{ApiError, Caller, Node, Session, SessionOrganization};
-use serde::Deserialize;
 
 pub use self::projects::{Project, Projects};
 
@@ -73,7 +72,7 @@ impl IntoResponse for Problem {
 }
 
 /// The fields of all forms.
-#[derive(Default, Deserialize)]
+#[derive(Default, serde::Deserialize)]
 #[serde(default)]
 struct Fields {
     organization: String,
@@ -104,10 +103,9 @@ async fn create_project(all: State<Projects>, session: Session, form: Form<Field
     if !(1..=80).contains(&form.name.trim().chars().count()) {
         return Err(Problem(StatusCode::BAD_REQUEST, "A name has 1 to 80 characters.".into()));
     }
-    let project = Project { name: form.0.name, lead: Some(session.user.clone()) };
-    let event = NewEvent::of_type("project.created").detail("name", project.name.as_str());
+    let project = Project { name: form.name.clone(), lead: Some(session.user.clone()) };
     all.with(&organization.id, |projects| projects.push(project));
-    session.record_event(event).await?;
+    session.record_event(NewEvent::of_type("project.created").detail("name", form.0.name)).await?;
     Ok(Redirect::to("/projects"))
 }
 
