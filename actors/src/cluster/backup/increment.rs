@@ -304,7 +304,8 @@ impl ClusterBackups<'_> {
                 return Err(Failure::Gap("the time was set back".into()));
             }
             if time > now {
-                // With a right clock, the previous stamp is from this millisecond.
+                // With a right clock, the previous stamp is from this millisecond, so `time` is the next one. Positions
+                // that are read before it could lack a write that the stamp claims to cover.
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
             let positions = self.positions().await?;
