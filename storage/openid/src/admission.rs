@@ -1,7 +1,8 @@
 //! The rule that decides who may use a client.
 //!
-//! Invariant: this module has the only evaluation of the rule. Each use of a token or session passes
-//! [`AccessRule::refusal`], and [`Client::diagnose`] consists of the same two parts.
+//! Invariant: only this module evaluates the rule. Each use of a token or session calls
+//! [`AccessRule::refusal`], and [`Client::diagnose`] shares its code. With a second implementation, a refresh
+//! could admit a user whom the login rejects.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -308,8 +309,8 @@ fn allows_impersonation(
 impl Client {
     /// True if an application of any kind admits an access key. `methods` is `None` for a key that a server has issued.
     ///
-    /// Invariant: only an SDK receives the organization and permissions of a key. Behind a proxy, every key would act
-    /// as the whole user.
+    /// Invariant: a key for one organization works only in an application with an SDK, because only an SDK
+    /// receives the key's organization and permissions. Behind a proxy, it would have all rights of its user.
     pub(crate) fn admits_key(
         &self,
         view: &View<'_>,
@@ -337,7 +338,8 @@ impl Client {
 
     /// Checks that the client admits a login, in the organization of a request. Returns the membership there.
     ///
-    /// Invariant: a client receives the tokens of a user only after this check, by an approval or by an exchange.
+    /// Invariant: both ways to a user's tokens, an approval and a token exchange, call this check. Otherwise
+    /// a client could obtain by an exchange the tokens of a user whom its access rule rejects.
     pub(crate) fn admit(
         &self,
         view: &View<'_>,

@@ -1,7 +1,7 @@
-//! The end of families, and of the sessions of applications, after a change of their user, in steps of limited size.
+//! Background job that ends a user's token families and application sessions after the user has lost access.
 //!
-//! Invariant: the tokens are invalid without it, because each use checks the rule. The review stores and announces their
-//! end, also to an application that never refreshes.
+//! Access does not depend on this job, because each use of a token checks the access rule. The job stores and
+//! announces the end, so that an application that never refreshes learns of it too.
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;

@@ -55,7 +55,8 @@ pub struct Approval {
 
 /// An accepted approval. A code contains it, and then the family of the code.
 ///
-/// Invariant: it contains the login at the time of the approval. Tokens gain nothing by a later login in that browser.
+/// Invariant: it copies the login methods and `auth_time` at the time of the approval. If tokens read them
+/// from the session, a stolen one would gain the second factor that the user later presents in that browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authorization {
     pub user: UserId,

@@ -62,7 +62,9 @@ pub struct UserClaims {
 impl LiveFamily {
     /// Reads the claims of some scopes, except `groups`.
     ///
-    /// Invariant: a token grants what the server would grant. It names no organization that would reject the session.
+    /// Invariant: the claims name an organization only if its rules accept the session. Applications trust
+    /// the token, so a login without a required second factor would otherwise still get the member's roles
+    /// there.
     pub fn claims(
         &self,
         view: &View<'_>,

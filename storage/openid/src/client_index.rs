@@ -1,6 +1,7 @@
 //! Indexes of clients.
 //!
-//! Invariant: records and access tokens name a client by its own id. A reused `client_id` therefore inherits nothing.
+//! Invariant: records and access tokens refer to a client by its internal id, and not by `client_id`.
+//! Otherwise a new client that reuses the `client_id` of a deleted one would inherit its grants and tokens.
 
 use janua_base::secret::SecretHash;
 use std::collections::BTreeSet;

@@ -1,6 +1,7 @@
 //! Removal of the records of a client that was deleted or has lost a right, in steps of limited size.
 //!
-//! Invariant: the tokens of the client are invalid before the first step, because each check reads the client.
+//! This job is only cleanup. Each check of a token reads its client, so the tokens are invalid before the
+//! first step.
 
 use janua_state::frame::command::ApplyError;
 use janua_state::frame::context::ApplyContext;

@@ -120,7 +120,9 @@ impl Command for RedeemCode {
 }
 
 impl RedeemCode {
-    /// Invariant: a request that fails a binding uses up no code. Each use by the client after the first ends the tokens.
+    /// Invariant: a request with a wrong redirect URI, verifier or DPoP key does not use up the code, so a
+    /// thief cannot make the real login fail. A second use of a redeemed code revokes its tokens, because one
+    /// of the two callers may be a thief (RFC 6749 §4.1.2).
     fn redeem(self, context: &mut ApplyContext<'_, '_>) -> Result<Box<Issuance>, Failure> {
         let found = context.get::<Code>(self.code)?;
         let is_valid = |code: &Code| {

@@ -1,7 +1,8 @@
 //! The conditions of a client that a user does not meet.
 //!
-//! Invariant: the pages of a login, `login-check`, `access/check` and the list of a user's applications all call
-//! [`Client::diagnose`], so they cannot disagree.
+//! Invariant: the pages of a login, `login-check`, `access/check` and the list of a user's applications all
+//! call [`Client::diagnose`]. Otherwise the list could offer an application whose login then rejects the
+//! user.
 
 use std::net::IpAddr;
 

@@ -1,6 +1,7 @@
 //! Token exchange (RFC 8693): the rules of a client, and the references of an exchanged token.
 //!
-//! Invariant: an exchanged token has no record. [`Exchange::check`] decides at the exchange and at each later use.
+//! Invariant: an exchanged token has no record of its own. [`Exchange::check`] runs at the exchange and again
+//! at each use, so the token stops working as soon as the original login or the client's rule ends.
 
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;

@@ -1,6 +1,7 @@
 //! The end of families that a rule, a lost right or an idle timeout rejects.
 //!
-//! Invariant: such an end is committed before a response reports it. The family then stays ended, whatever changes later.
+//! Invariant: such an end is committed before a response reports it. Otherwise a token that was reported as
+//! invalid would work again once somebody widens the rule or raises the timeout.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -1,9 +1,11 @@
 //! The claim `groups`.
 //!
-//! Invariant: each name that an organization has chosen passes [`encode_name`]. The claim `roles` has no such name: it
-//! lists custom roles by their ids.
+//! Invariant: each name that an organization has chosen passes [`encode_name`]. Anybody may own an
+//! organization, and could otherwise name a group `owner` to imitate that system role. The claim `roles`
+//! needs no encoding, because it lists custom roles by their ids.
 //!
-//! Decision: no command reads the groups. Strangers decide their number, and a slow command delays the whole shard.
+//! Decision: the groups are read outside of `apply`. The owner of any organization decides how many there
+//! are, and a slow command would delay all tenants of the shard.
 
 use std::collections::HashSet;
 
@@ -149,7 +151,8 @@ impl LiveFamily {
             json_bytes: "[".len(),
             has_prefix: self.client.settings.organization.is_none(),
         };
-        // Invariant: without prefixes, an organization could imitate a group of the tenant.
+        // Invariant: the client of one organization receives no groups of the tenant. Its values have no
+        // prefix, so the organization could imitate such a group by choosing the same name.
         if list.has_prefix {
             for group in view.each_group_of(&self.user)? {
                 if let Some(name) = claim_value(&group?.name) {
@@ -159,7 +162,9 @@ impl LiveFamily {
                     return Ok(list.groups);
                 }
             }
-            // Decision: applications behind a proxy parse the header loosely, so it has no value of a stranger.
+            // Decision: forward authentication sends only the tenant's groups. Applications behind a proxy
+            // parse the header loosely, and could mistake a name that an organization has chosen for one of
+            // them.
             if self.authorization.is_for_cookie {
                 return Ok(list.groups);
             }

@@ -1,7 +1,8 @@
 //! The provider's own signing keys.
 //!
-//! Decision: each signing key of the tenant has one pair of provider keys with its number, and they are valid as long as
-//! it is. Rotation, revocation and restore therefore apply to both at once. The pair is generated at its first use.
+//! Decision: each signing key of the tenant has one pair of provider keys, with the same number and lifetime.
+//! The pair thus needs no rotation of its own, and revoking a leaked signing key cannot leave it valid. It is
+//! generated at its first use.
 
 use janua_state::frame::command::{ApplyError, Class, Command, Rejection};
 use janua_state::frame::context::ApplyContext;

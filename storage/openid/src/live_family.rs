@@ -1,7 +1,8 @@
 //! The check of a family, and the records that it has read.
 //!
-//! Invariant: [`Authorization::check`] decides at each use if a family is alive. The end of a session, grant, client or
-//! membership therefore needs no visit of its families.
+//! Invariant: [`Authorization::check`] reads the session, grant, client and membership at each use of a token
+//! family. Deleting one of them therefore invalidates its tokens at once, even if there are too many families
+//! to change in one log entry.
 
 use std::borrow::Cow;
 use std::sync::Arc;

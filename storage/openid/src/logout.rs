@@ -1,6 +1,7 @@
 //! Back-channel logout: the clients of each browser's session, and the notifications after its end.
 //!
-//! Invariant: the entry that ends a session also records its notifications. Each later leader can therefore send them.
+//! Invariant: the log entry that ends a session also stores its pending notifications. Otherwise a crash of
+//! the leader could lose them, and the user would stay signed in to the clients.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
@@ -97,7 +98,8 @@ impl IdleCheck {
 
 /// An ended session whose clients are not all notified yet.
 ///
-/// Invariant: self-registered clients have a queue of their own, so that their backlog delays no other client.
+/// Invariant: self-registered clients have a queue of their own. Anybody can register one with a slow
+/// endpoint, which would otherwise delay the logouts of the tenant's own clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Logout {
     /// Sequence of the event of the session's end. Later records have higher ones.

@@ -86,7 +86,9 @@ impl Refresh {
             family.end(context, EndReason::ReuseDetected)?;
             return Err(Denial::Reused.into());
         }
-        // Invariant: the key follows the check for reuse, and no refresh changes it. A thief then cannot hide a reuse.
+        // Invariant: reuse is detected before the DPoP key is compared, and no refresh changes the key.
+        // Otherwise a thief could refresh first with a key of their own. The client's next request would then
+        // fail as a wrong key, and would not revoke the family.
         if family.dpop_key.is_some() && family.dpop_key != self.dpop_key {
             return Err(Denial::DpopKey.into());
         }

@@ -1,7 +1,8 @@
 //! The rights of clients, and the epochs since which they exist.
 //!
-//! Invariant: a right that returns restores no token. Each change of a client or resource server starts an epoch. A token
-//! records the epochs of its authorization, and has only the rights that have existed since then.
+//! Invariant: giving a right back to a client, such as a scope, does not revive the tokens that had lost it.
+//! Each change of a client or resource server starts an epoch. A token records the epochs of its
+//! authorization, and has only the rights that have existed ever since.
 
 use std::collections::{BTreeMap, BTreeSet};
 

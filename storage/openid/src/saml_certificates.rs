@@ -1,6 +1,7 @@
 //! The certificates with which a tenant signs as a SAML identity provider.
 //!
-//! Invariant: applications pin the certificate, so no expiry and no rotation of signing keys changes it.
+//! Invariant: a certificate never changes automatically, neither at its expiry nor with a rotation of the
+//! signing keys. SAML applications pin it, so all their logins would fail.
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;

@@ -11,7 +11,9 @@ use crate::{Client, ResourceServer, scopes};
 impl Client {
     /// The scopes for which a user lacks a group: those of a resource server, and `offline_access`.
     ///
-    /// Invariant: an organization's provider can sign in as its guest, so groups open no API to a restricted login.
+    /// Invariant: a session that is restricted to one organization gets no scope of a resource server through
+    /// groups. That organization's identity provider can sign in as its guest, and would otherwise reach the
+    /// APIs that the guest's groups open.
     pub(crate) fn withheld_scopes(
         &self,
         view: &View<'_>,

@@ -122,7 +122,9 @@ impl Client {
 
     /// False if a restricted session would open an application with an SDK that does not admit its organization.
     ///
-    /// Invariant: the identity provider of an organization gains nothing from the groups of its guests.
+    /// Invariant: such a session is admitted only through its organization, and not through the user's
+    /// groups. Otherwise the organization's identity provider could sign in as a guest, and enter the guest's
+    /// applications.
     pub(crate) fn accepts_restriction(
         &self,
         view: &View<'_>,
