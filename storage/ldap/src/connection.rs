@@ -122,7 +122,8 @@ impl Command for Create {
 
 /// Replaces the settings of a connection.
 ///
-/// Invariant: a stored password reaches only the servers for which it was given.
+/// Invariant: a change that sends the bind password elsewhere, such as a new URL, must include the password
+/// again. Otherwise its author could learn the stored one by naming a server of their own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Update {
     pub id: LdapConnectionId,

@@ -183,7 +183,9 @@ impl Entry {
         if let Some(update) =
             self.changes(&context.view(), connection, &user, &mut outcome.problems)?
         {
-            // Invariant: no login that required a verified email address continues with one that its user has typed.
+            // Invariant: when a verified email address changes to an unverified one, the sessions end. LDAP
+            // users can often edit `mail`, and would otherwise stay signed in to applications that require a
+            // verified address, now with that of another person.
             let is_unproven =
                 matches!(update.email, Some(Some(_))) && !connection.settings.trust_email;
             if is_unproven && user.is_verified() {
@@ -278,7 +280,11 @@ impl Entry {
         Ok(Some(link))
     }
 
-    /// Invariant: an entry never takes the account of another entry. It may continue its own from a deleted connection.
+    /// True if the entry may take over an existing account.
+    ///
+    /// Invariant: an entry never takes the account of another entry, or a directory user could enter a
+    /// colleague's account by having the same `mail`. It may resume its own account from a deleted
+    /// connection.
     fn may_take(
         &self,
         view: &View<'_>,
@@ -320,7 +326,8 @@ impl Entry {
             {
                 problems.push(EntryProblem::EmailRequired);
             }
-            // Invariant: no provisioned member escapes an organization by editing `mail`.
+            // Invariant: a user whom an organization provisions by SCIM keeps that email address. Otherwise
+            // they could edit `mail` to leave its domain, and so escape its control.
             _ if !connection.settings.trust_email && view.directory_of(profile)?.is_some() => {
                 problems.push(EntryProblem::Rejected);
             }
@@ -358,7 +365,8 @@ impl Entry {
 
     /// An account's `appMetadata` with the mapped keys of the entry. Beyond its limit, the largest of them are removed.
     ///
-    /// Invariant: no former value stays. A user could otherwise keep a role by filling another attribute.
+    /// Invariant: a key that does not fit is removed, and never keeps its former value. Otherwise a user
+    /// could keep a revoked role by filling another attribute until the update exceeds the limit.
     fn merged_metadata(
         &self,
         settings: &Settings,

@@ -1,7 +1,7 @@
 //! The groups of a directory, as groups of the tenant.
 //!
-//! Decision: the id of such a group derives from its connection and its entry, and begins with a prefix of the
-//! connection. No record links them, and one range of keys holds the groups of a connection, or their members.
+//! Decision: the id of such a group is a prefix of its connection and a hash of its LDAP id. This saves an
+//! index from entries to groups, and one range scan finds all groups of a connection, or their members.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{LdapConnectionId, UserId};
@@ -50,7 +50,8 @@ impl GroupEntry {
 
     /// Creates or renames the group.
     ///
-    /// Invariant: a group that cannot have its new name is named by its id. Applications trust the former name.
+    /// Invariant: if the new name is taken or invalid, the group is named by its id. It must not keep the
+    /// former name, because applications would still give its members the rights of that name.
     pub(crate) fn save(
         &self,
         context: &mut ApplyContext<'_, '_>,

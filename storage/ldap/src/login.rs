@@ -20,7 +20,8 @@ const PENDING_TTL: Duration = Duration::from_secs(20 * 60);
 
 /// Applies the entry of a user who has presented a valid password or passkey.
 ///
-/// Invariant: a slow login undoes nothing that a run has changed meanwhile, such as a suspension.
+/// Invariant: the entry is ignored if a synchronization run has updated the account since it was read.
+/// Otherwise a slow login could write old data back, and for example undo a suspension.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AcceptEntry {
     pub connection: LdapConnectionId,

@@ -1,6 +1,7 @@
 //! The changes of a run. A repeated change has no effect.
 //!
-//! Invariant: a run leaves an account alone whose user has signed in during it. That login may have read a newer entry.
+//! Invariant: a run skips an account whose user has signed in since the run began. That login may have read a
+//! newer LDAP entry, which the run would overwrite with the older one from its scan.
 
 use janua_base::ids::{LdapConnectionId, UserId};
 use janua_state::frame::command::{ApplyError, Class, Command};

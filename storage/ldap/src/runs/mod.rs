@@ -1,7 +1,8 @@
 //! Runs, which synchronize the accounts and groups of a connection with its directory.
 //!
-//! Invariant: a run has no cursor. It compares a complete scan with the records, so a new leader continues it by scanning
-//! again. `apply` counts each change in the entry that makes it.
+//! Decision: a run stores no cursor. It compares a complete scan with the records, so a new leader continues
+//! it by scanning again. The totals survive that, because `apply` counts each change in the log entry that
+//! makes it.
 
 mod change;
 mod plan;

@@ -83,7 +83,8 @@ pub struct Plan {
 impl Plan {
     /// Compares a scan with the records.
     ///
-    /// Invariant: a held absence or an unreadable group delays no other change.
+    /// Invariant: removals that wait for a confirmation, and groups that cannot be read, delay no other
+    /// change. Otherwise one broken group would keep a disabled employee from being suspended.
     pub fn new(view: &View<'_>, run: &Run, mut scan: Scan) -> Result<Self, StorageError> {
         let found = scan.apply_reservations(view, run.connection)?;
         let Scan {

@@ -201,7 +201,8 @@ pub fn last_complete(
 
 /// True if the last run has not confirmed an account, and no run or login has within `maxStaleness`.
 ///
-/// Decision: an account is never stale while runs succeed, so `syncInterval` may exceed `maxStaleness`.
+/// Decision: an account is never stale while runs succeed. Otherwise a `syncInterval` above `maxStaleness`
+/// would force users to sign in again between two runs.
 pub(crate) fn is_stale(
     view: &View<'_>,
     id: LdapConnectionId,

@@ -75,7 +75,8 @@ pub(super) fn create(
 
 /// Resets an unverified account that the directory reaches, as the first login by its mailbox would.
 ///
-/// Invariant: no stranger who has registered the address becomes a managed member, or verified, through a directory.
+/// Invariant: the reset comes before the directory adopts the account. A stranger may have registered the
+/// employee's email address, and would otherwise become a verified member who still knows the password.
 pub(super) fn claim(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -94,8 +95,9 @@ pub(super) fn claim(
 
 /// Gives an existing account the values of a new resource. `joins` is true if it is no member yet.
 ///
-/// Decision: only an account that this resets receives the password. Okta sends a random one with each new user, also if
-/// it synchronizes none.
+/// Decision: the password of the request is set only if the adoption resets the account. Okta sends a random
+/// one with each new user, even if it synchronizes no passwords. That would replace the password of an
+/// existing user.
 pub(super) fn adopt(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,

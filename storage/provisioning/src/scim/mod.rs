@@ -1,7 +1,8 @@
 //! SCIM 2.0 (RFC 7643, RFC 7644): users and groups that the directory of a customer provisions.
 //!
-//! Invariant: the scope decides what a directory may change, whoever calls. That of an organization changes its managed
-//! accounts, and the memberships of its guests. That of the tenant changes every account.
+//! Invariant: the scope of a directory limits its changes, whoever calls. The tenant's directory changes
+//! every account. An organization's changes only the accounts in its verified domains, and the memberships of
+//! its guests. Otherwise any customer could set the password of a guest.
 //!
 //! Decision: actors compute the new content of a resource, and propose it with the version from which they computed it.
 //! `apply` parses neither JSON nor filters, so that a library for them cannot make nodes of two versions differ.

@@ -19,7 +19,9 @@ const STORED_FACTOR: usize = 3;
 
 /// A [`Write`] as a removal. It is rejected with [`Rejection::WidensAccess`] if it contains another change.
 ///
-/// Decision: SCIM has no endpoint for a deactivation or for the removal of members, so the content decides the class.
+/// Decision: the content of a request decides whether it is a removal, because SCIM deactivates users and
+/// removes members by ordinary `PUT` and `PATCH`. As ordinary changes, they would fail at a full quota, and a
+/// dismissed employee would keep access.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remove {
     pub changes: Vec<Change>,
@@ -40,7 +42,8 @@ impl Command for Remove {
 
 /// True if all changes are deactivations, deletions or removals from groups.
 ///
-/// Invariant: a deactivation stores nothing beyond a quota or in the reserve of a disk. Its other values are dropped then.
+/// Invariant: if the quota or the disk has no room, a deactivation applies without its other values. No limit
+/// rejects a removal, so a directory could otherwise store any amount of data by adding `active: false`.
 fn reduce_to_removals(
     context: &mut ApplyContext<'_, '_>,
     changes: &mut [Change],

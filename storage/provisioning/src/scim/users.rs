@@ -182,7 +182,8 @@ pub(super) fn create(
 
 /// Replaces the resource of a user that has the version `expected`.
 ///
-/// Invariant: a permitted deactivation applies. Other values of its request are dropped if they would be rejected.
+/// Invariant: a permitted deactivation succeeds even if other values of its request are rejected; those are
+/// dropped. Otherwise a duplicate email address in the same request would leave a dismissed employee active.
 pub(super) fn update(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
