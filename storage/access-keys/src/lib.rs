@@ -1,7 +1,8 @@
 //! Records and commands of access keys: bearer tokens of users and organizations for the API of an application.
 //!
-//! Invariant: a key stores references, and no copy of authority. Each verification reads the user, the membership and
-//! the role again. A key that has lost one of them is also removed, so that it never becomes valid again.
+//! Invariant: a key stores no copy of its user's permissions. Each verification reads the user, the
+//! membership and the role again, so a demotion applies at once. A key that has lost one of them is also
+//! removed. Otherwise it would work again when, for example, a removed member rejoins.
 
 mod commands;
 mod ends;

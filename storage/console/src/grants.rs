@@ -68,7 +68,8 @@ impl Administrator {
 
 /// A principal that manages administrators.
 ///
-/// Invariant: nobody sees, grants or removes a role beyond their own.
+/// Invariant: a manager sees, grants and removes only the roles in tenants that they manage. Otherwise the
+/// `admin` of one tenant could make themselves an operator, or remove the staff of another tenant.
 pub enum Manager {
     Operator,
     /// An administrator who manages the tenants in which they have the role `admin`.

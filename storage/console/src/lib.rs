@@ -1,7 +1,8 @@
 //! Administrators: the accounts of the console, their roles and their setup links.
 //!
-//! Decision: the records of the cluster are also the tenant `console`. An administrator is a user of that tenant, and
-//! therefore has its sessions, passkeys and lockout. A command of the cluster records its events in the same log.
+//! Decision: administrators are users of the built-in tenant `console`, whose records are those of the
+//! cluster. They thus reuse the sessions, passkeys and lockout of ordinary users, and the events of the
+//! cluster go to the same audit log.
 
 mod accounts;
 mod dev_server;
@@ -155,7 +156,10 @@ impl Administrator {
         Ok(context.put::<Self>(self.id, self)?)
     }
 
-    /// Invariant: an operator remains, and one who can sign in if there was one.
+    /// Updates the list of operators.
+    ///
+    /// Invariant: the last operator cannot lose the role, because nobody could then manage the cluster in the
+    /// console. An invited operator who cannot sign in yet does not replace an active one.
     fn update_operators(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut operators = context.get::<Operators>(())?.unwrap_or_default();
         if self.roles().is_operator() {

@@ -42,8 +42,10 @@ impl TokenPayload for Link {
 impl Link {
     /// Reads the administrator whom the link sets up. That of a first link is not stored yet.
     ///
-    /// Invariant: a link ends with a newer one, and with the role of its author. A first link ends when an operator can
-    /// sign in. An invitation yields only the grants that their authors can still give.
+    /// Invariant: a link is invalid once a newer one exists or its author is no longer an operator, and an
+    /// invitation gives only the roles that its authors can still grant. Otherwise a removed administrator
+    /// could return with a link made in advance. The link for the first operator ends once any operator can
+    /// sign in.
     pub fn target(&self, view: &View<'_>, token: SecretHash) -> Result<Administrator, ApplyError> {
         let operators = view.get::<Operators>(())?.unwrap_or_default();
         let found = if self.is_first {

@@ -1,7 +1,9 @@
-//! Losses of roles, and the end of the things that an administrator has issued with them.
+//! Revocation of the invitations, links and tokens that an administrator has issued, when they lose the role.
 //!
-//! Decision: the roles are in shard 0, so a tenant cannot check them at each use. The entry that takes a role writes a
-//! [`RoleLoss`]. Its request then proposes [`EndAuthorship`] to the shards, and a background job repeats that.
+//! Decision: the loss of a role is pushed to the tenants. Roles are in shard 0, so a tenant's shard cannot
+//! check the author's role when somebody uses an invitation. The entry that removes a role writes a
+//! [`RoleLoss`]. Its request then proposes [`EndAuthorship`] to the shards, and a background job repeats
+//! that.
 
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;

@@ -15,7 +15,8 @@ use crate::{Hook, Point};
 
 /// Marker of an email address whose password has moved, or that its account has left. Its key is a digest of the address.
 ///
-/// Invariant: an address moves once. The former password therefore restores no deleted account.
+/// Invariant: each email address migrates only once. The former server still accepts the old password, so a
+/// login with it would otherwise recreate a deleted account.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct MigratedAddress;
 
@@ -50,10 +51,11 @@ impl MigratedAddress {
     }
 }
 
-/// Ends the former password of an address that an account leaves during a migration.
+/// Blocks the migration of an email address that an account gives up, by a change or by its deletion.
 ///
-/// Decision: an unverified address that a stranger could choose leaves no marker, so the owner can still move in. Users of
-/// a directory can often edit their address, but they cannot delete their account.
+/// Decision: an unverified email address that the user has chosen leaves no marker. Otherwise a stranger
+/// could register it, delete the account, and so block the migration of its real owner. LDAP users can often
+/// edit their address too, but they cannot delete their account.
 pub(crate) fn leave_address(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
