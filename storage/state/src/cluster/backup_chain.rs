@@ -1,6 +1,8 @@
 //! The chain of continuous backup: a backup, and the increments that follow it in the store.
 //!
-//! Invariant: the record names a file only after the store has it, except for the first backup. The store may be ahead.
+//! Invariant: an increment is recorded only after its upload, so the store may be ahead of the record but
+//! never behind. Otherwise nodes would discard log entries that no file contains. Only the first backup of a
+//! chain is recorded before it is complete.
 
 use janua_base::backup_stamp::BackupStamp;
 use janua_base::error::StorageError;

@@ -1,7 +1,7 @@
 //! The history of backups, in the records of the cluster.
 //!
-//! Invariant: a scheduled backup starts only through `StartBackup`, which rejects it unless it is due. One node
-//! therefore writes each backup, also while the leader changes.
+//! Invariant: a scheduled backup starts only through `StartBackup`, which rejects it unless it is due.
+//! Otherwise the old and the new leader could both write the same backup during a failover.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Automatic certificates, with their orders and accounts, in the records of the cluster.
 //!
-//! Invariant: `SaveCertificate` rejects a change that is based on an earlier revision. A host therefore has one order,
-//! also while the leader changes.
+//! Invariant: `SaveCertificate` rejects a change that is based on an earlier revision. Otherwise the old and
+//! the new leader could each run an order for the same host, and overwrite each other's progress.
 
 use std::time::Duration;
 

@@ -1,7 +1,8 @@
 //! Decisions about the copies of a tenant: the next step of a move, the erasure of a former copy, and the copy that a
 //! recovery keeps. They do no I/O, so the simulation runs them too.
 //!
-//! Invariant: a complete copy is erased or overwritten only after [`Release::decide`] has permitted it.
+//! Invariant: a complete copy is erased or overwritten only after [`Release::decide`] has permitted it. Until
+//! all voters of the new shard have the tenant, a recovery may need the former copy. So may a running backup.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -116,9 +117,11 @@ impl Step {
     }
 }
 
-/// The facts that can release a copy.
+/// The facts that decide whether a former copy may be erased.
 ///
-/// Invariant: they are read in the order of the fields. A backup that is not listed therefore finds the later copy.
+/// Invariant: the fields are read in this order, so the backups are listed after the voters have confirmed
+/// the new copy. In the other order, a backup could start in between, read the new shard too early and the
+/// old one after the erasure, and so miss the tenant.
 #[derive(Debug, Clone)]
 pub struct Evidence {
     /// The copy at the leader of the tenant's shard.
@@ -239,7 +242,8 @@ impl Inventories {
 
     /// The next correction of each tenant that needs one.
     ///
-    /// Invariant: moves continue while the shards are read. A correction is valid only if two successive readings give it.
+    /// Invariant: the caller applies a correction only if two successive readings give it. Moves continue
+    /// while the shards are read one after another, so a single reading can show a fault that never existed.
     pub fn corrections(&self) -> Vec<Correction> {
         self.0.values().filter_map(Inventory::correction).collect()
     }

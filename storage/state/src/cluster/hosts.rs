@@ -1,7 +1,9 @@
 //! The hosts of tenants, in shard 0. A change claims the new host here, stores the domain in the tenant's shard, and
 //! then marks the former host, which stays with the tenant. Each step can be repeated.
 //!
-//! Invariant: a host has at most one tenant, and a tenant stores only a domain whose host it has claimed.
+//! Invariant: a tenant stores a domain only after it has claimed the host here, and a host has at most one
+//! tenant. Tenants are in different shards, so two of them could otherwise take the same host at the same
+//! time.
 
 use janua_base::ids::{TenantId, TenantNumber};
 use serde::{Deserialize, Serialize};

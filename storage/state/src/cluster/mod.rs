@@ -1,8 +1,8 @@
 //! The layer of the cluster: nodes, placement, backups and the registry of tenants. Their records are in shard 0, which
 //! every node follows. No rule of identity imports them.
 //!
-//! Invariant: the number of a node is never reused. A node that returns without its data receives a
-//! new number, because it has lost its votes.
+//! Invariant: the number of a node is never reused, even if the node returns with an empty disk. It has
+//! forgotten its Raft votes, and under its old number it could vote twice in one term.
 
 pub mod backup_chain;
 pub mod backups;

@@ -1,7 +1,8 @@
 //! Moves of tenants between shards. The leader of the source proposes the steps to both shards.
 //!
-//! Invariant: the source stops serving before the target starts. Each attempt has a higher generation, and the steps of
-//! a copy are numbered, so a late or repeated command changes nothing.
+//! Invariant: the source stops serving before the target starts, or writes to the source would be lost. Each
+//! attempt has a higher generation and numbers its steps, so a late command of a former leader changes
+//! nothing.
 
 use janua_base::codec;
 use janua_base::ids::{ShardId, TenantNumber};

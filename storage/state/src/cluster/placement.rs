@@ -138,7 +138,8 @@ impl SetPlacement {
 
 /// Replaces the shard map, unless its topology is outdated.
 ///
-/// Decision: the leader plans and `apply` only stores. A later program can then plan differently.
+/// Decision: the leader computes the map, and `apply` only stores it. If `apply` computed it, nodes of two
+/// versions would diverge as soon as a release changed the algorithm.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetShardMap(pub ShardMap);
 

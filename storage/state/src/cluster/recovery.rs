@@ -1,9 +1,11 @@
 //! Recovery from a lost quorum: the first command of a recovered shard, the removal of the lost nodes, and the reindexing
 //! of the tenant registry.
 //!
-//! Invariant: a tenant's shard is the truth, and the registry is an index.
+//! Invariant: if the registry and a tenant's shard disagree, the shard is right. For example, a recovered
+//! shard 0 may have lost the creation of a tenant, so the registry is rebuilt from the shards.
 //!
-//! Decision: a recovered shard 0 skips numbers of nodes and tenants. Its lost entries may have assigned them.
+//! Decision: a recovered shard 0 skips a range of node and tenant numbers. Its lost entries may have assigned
+//! them, so a new tenant could otherwise get the number, and thus the records, of an existing one.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,8 @@
 //! Restore of one tenant into a running cluster. It is a [move](super::moves) whose source is a file: the records arrive
 //! in the same numbered steps, and the copy serves only when it is complete.
 //!
-//! Decision: a file has a trusted signer, so its values are not validated.
+//! Decision: the values in a file are not validated, because the operator trusts its signer. A signed file
+//! with inconsistent records can therefore stop the shard (see the threat model).
 
 use std::ops::ControlFlow;
 
@@ -352,8 +353,9 @@ impl Command for HandOver {
     const CLASS: Class = Class::Removal;
     type Reply = ();
 
-    /// Invariant: the restore has raised the tenant's generation at its start, to one below that of the copy. A later
-    /// move or restore raises it again.
+    /// Invariant: the handover fails if another move or restore has started since, whose result it would
+    /// replace. This restore has raised the tenant's generation to one below that of its copy, and any later
+    /// one raises it again.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { copy, to, steps, kept } = self;
         let tenant = copy.tenant;

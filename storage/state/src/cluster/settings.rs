@@ -39,8 +39,8 @@ impl Command for AgreeOnVersion {
     const NAME: &'static str = "cluster.agree";
     type Reply = ();
 
-    /// Invariant: no node is older than the agreed version. Nodes that join or announce themselves later are
-    /// checked against the record as well.
+    /// Invariant: the agreed version is never newer than that of any node, which could not read the entries
+    /// otherwise. Nodes that join or announce themselves later are checked against the record as well.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let nodes = nodes(context.records())?;
         let mut present = nodes.iter().filter(|node| node.state != NodeState::Removed);

@@ -1,9 +1,9 @@
 //! The time of a shard, by which its commands are applied. Each proposal contains the time of its
 //! proposer.
 //!
-//! Invariant: the time of a shard never goes back, regardless of the proposing node, unless the
-//! operator sets it. If it is ahead of the proposers, it runs at half their speed. Otherwise
-//! nothing would expire until they have caught up.
+//! Invariant: the time of a shard never goes back, unless the operator sets it. Otherwise a proposer with a
+//! slow clock would revive expired tokens. If the time is ahead of the proposers, it runs at half their speed
+//! instead of stopping, or nothing would expire until they have caught up.
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;

@@ -273,8 +273,8 @@ impl Command for Reserve {
     const CLASS: Class = Class::Bulk;
     type Reply = TenantNumber;
 
-    /// Invariant: id and slug are reserved from here until their tenant is removed, so that no two
-    /// tenants have the same.
+    /// Invariant: id and slug are reserved before the tenant is created in its shard, and until it is
+    /// removed. Otherwise two parallel requests could create tenants with the same slug in different shards.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
         self.require_free(context)?;
         let number = self.next_number(context)?;
@@ -338,7 +338,8 @@ impl Reserve {
         if is_taken { Err(Rejection::SlugTaken.into()) } else { Ok(()) }
     }
 
-    /// Decision: the number selects the shard, so that a new tenant needs no location.
+    /// Decision: a new tenant gets the next number that maps to the chosen shard. Nodes can then compute its
+    /// shard from the number, and only a moved tenant needs a `Location` record.
     fn next_number(&self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
         let last = LastTenantNumber::load(context)?;
         let shard = self.choose_shard(context)?;
