@@ -1,6 +1,7 @@
 //! Login by a mailed code. The right code redeems a [magic link](super::magic_links), so either uses up the other.
 //!
-//! Invariant: each address has challenges and counts, with or without an account. No response tells them apart.
+//! Invariant: an email address without an account gets challenges and counts of wrong codes too. Otherwise
+//! the responses would tell an attacker which addresses have an account.
 
 use std::time::Duration;
 

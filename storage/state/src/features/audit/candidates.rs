@@ -134,8 +134,8 @@ impl<'v> Candidates<'v> {
 
     /// Removes some of the `left` highest sequences, up to `step` of one part at a time. Returns the number that is left.
     ///
-    /// Invariant: the step that ends with the highest sequence is removed. Each other part has fewer than `step` higher
-    /// ones, so the whole step is among the `left` highest.
+    /// Each round removes the step whose last sequence is the highest. That never skips too far: each other
+    /// part has fewer than `step` higher sequences, so the whole step is among the `left` highest.
     fn skip_in_steps(&mut self, mut left: u64, step: u64) -> Result<u64, StorageError> {
         let max_rank = step + (step - 1) * (self.parts.len() as u64 - 1);
         let ends = self.parts.iter().map(|part| part.lowest_of_newest(step));

@@ -1,6 +1,7 @@
 //! Events that a product records in the audit log of an organization, such as `app.invoice.paid`.
 //!
-//! Invariant: their names begin with `app.`, and no rule reads their details. Otherwise one could pose as a login.
+//! Invariant: their names begin with `app.`, and no rule reads their details. Otherwise a product could
+//! record an event that passes for one of Janua's own, such as a login.
 
 use janua_base::ids::{EventId, OrganizationId, SessionId, UserId};
 use serde::{Deserialize, Serialize};

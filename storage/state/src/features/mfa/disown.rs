@@ -1,8 +1,9 @@
 //! Second factors after a reset. A person who registers another person's address can set up a factor, which would lock
 //! out the owner of the address.
 //!
-//! Invariant: the mailbox never passes or removes a second factor. The one exception is a self-registered account that was
-//! never verified. Its reader may disown the factors, until one of them is presented.
+//! Invariant: access to the mailbox neither skips nor removes a second factor, or a stolen mailbox would
+//! defeat MFA. The exception is a self-registered account that was never verified: the owner of its address
+//! may remove the factors, until somebody presents one of them.
 
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;

@@ -182,7 +182,8 @@ pub fn replace_app(
 
 /// Disables the second factor of a user. The caller saves the user.
 ///
-/// Invariant: the count of apps remains, so that no code of this one is valid for another one.
+/// Invariant: `generation` keeps counting. A command names the app whose code a node has verified by this
+/// number, so a code of the removed app could otherwise be accepted for the next one.
 pub fn disable(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), StorageError> {
     let id = user.profile.id;
     let generation = context.get::<Factors>(id)?.unwrap_or_default().generation;

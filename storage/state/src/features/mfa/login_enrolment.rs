@@ -1,6 +1,8 @@
 //! The step `enroll_mfa`: a user without a factor sets one up before the session starts.
 //!
-//! Decision: the seed belongs to the login until its first code. Another login can neither read nor replace it.
+//! Decision: the TOTP seed is stored in the unfinished login, and not in the account, until its first code.
+//! Otherwise a thief of the password could read or replace it in a parallel login, and share the user's
+//! factor.
 
 use janua_base::encryption::Encrypted;
 use janua_base::secret::SecretHash;

@@ -6,8 +6,9 @@
 //! passwords. An attacker who guesses codes already has the password, and a valid password must not
 //! reset the count. While codes are locked, a passkey works.
 //!
-//! Decision: each further lock lasts twice as long, and wrong codes count for a week. An attacker could otherwise guess
-//! for ever, or stay just below the lock. A valid code resets both.
+//! Decision: each further lock lasts twice as long, and wrong codes count for a week. With a fixed lock or a
+//! short window, an attacker could keep guessing at a steady rate until a code fits. A valid code resets
+//! both.
 
 use std::time::Duration;
 
@@ -236,7 +237,8 @@ impl<'a> Guesses<'a> {
 
     /// Rejects codes while they are locked.
     ///
-    /// Invariant: while codes are locked, no response distinguishes valid codes from wrong ones.
+    /// Invariant: while codes are locked, a valid code gets the same response as a wrong one. Otherwise an
+    /// attacker could keep guessing during the lock.
     pub(super) fn require_unlocked(self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         if let Some(FailedCodes { lockout, .. }) = context.get(self.key())? {
             lockout.require_open(context.now)?;

@@ -95,8 +95,9 @@ impl Assertion {
     /// Uses the challenge up and records the use of the passkey. Returns true if the signature is
     /// valid.
     ///
-    /// Invariant: a signature counter only increases, regardless of the order in which two
-    /// signatures arrive (WebAuthn §6.1.1).
+    /// Invariant: the signature counter is compared here, in `apply`, and only increases (WebAuthn §6.1.1).
+    /// Otherwise two parallel logins could both pass with the same value, and a cloned authenticator would go
+    /// unnoticed.
     pub(crate) fn accept(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
         let (challenge, _) = OneTimeToken::find::<Ceremony>(context, self.challenge)?;
         let passkey = context.get::<Passkey>((self.user, self.id))?;

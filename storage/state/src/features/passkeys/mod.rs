@@ -138,8 +138,9 @@ fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyErr
 
 /// Removes the passkeys of an account that the backend resets.
 ///
-/// Invariant: the mailbox and a directory remove no passkey, because they could then add their own. It stays only as a
-/// second factor, because its holder may be the party that the reset locks out.
+/// Invariant: a reset by email or by a directory removes no passkey. Otherwise the thief of a mailbox could
+/// replace the second factor with their own. The passkey then no longer signs in alone, because it may belong
+/// to the person whom the reset locks out.
 fn reset(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,

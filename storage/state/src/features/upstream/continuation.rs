@@ -173,8 +173,8 @@ impl Command for RedeemCode {
     const CLASS: Class = Class::Login;
     type Reply = FlowOutcome;
 
-    /// Decision: the first verifier uses a code up, even if it is invalid. Otherwise it could be
-    /// guessed (RFC 6749 §10.5).
+    /// Decision: a wrong PKCE verifier also uses the code up. Otherwise the thief of a code could keep
+    /// guessing the verifier (RFC 6749 §10.5).
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let found = context.get::<OneTimeToken>(self.code)?.ok_or(Rejection::InvalidToken)?;
         let found = found.unused(context.now)?;

@@ -89,8 +89,9 @@ impl Command for CompleteLink {
     const NAME: &'static str = "oauth.complete_link";
     type Reply = FlowOutcome;
 
-    /// Invariant: only the session that started a link completes it. If a browser is led to a page
-    /// with another person's code, nothing is linked.
+    /// Invariant: only the session that started a link completes it. Otherwise an attacker could lead a
+    /// victim's browser to a page with the attacker's code, and so link their own provider account to the
+    /// victim's user.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let (code, pending) = OneTimeToken::find::<PendingLink>(context, self.code)?;
         if (pending.user, pending.session) != context.user_session()? {

@@ -1,10 +1,11 @@
 //! Login with an account at a provider.
 //!
-//! Decision: an account is identified by the subject that the provider returns. Only a new subject
-//! is looked up by its address. A user with that address is linked if both the provider *and* this
-//! server have verified the address. Otherwise the user must link the provider
-//! (`account_link_required`), and nothing changes: the owner logs in with the password, or by a
-//! mail.
+//! Decision: an account is identified by the subject that the provider returns. Only a new subject is looked
+//! up by its email address, and linked only if both the provider *and* Janua have verified that address.
+//! Otherwise an attacker could register a victim's address on either side, and share the victim's account.
+//!
+//! Without both, the login fails with `account_link_required` and changes nothing. The owner then signs in
+//! with the password or by email, and links the provider.
 //!
 //! An organization that has verified a domain decides about its addresses. Its connection therefore also logs in to an
 //! account whose address was not verified yet, and makes each user a member.

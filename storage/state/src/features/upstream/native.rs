@@ -1,7 +1,7 @@
 //! Login with the ID token that a mobile app has received from a dialog of its operating system.
 //!
-//! Invariant: one entry uses the nonce and logs in. A copied token therefore gives no second session, and a login that
-//! a failed hook has stopped can be repeated.
+//! Invariant: the nonce is used up in the same log entry as the login. If that happened later, a copied ID
+//! token could start a second session. If it happened earlier, the app could not retry after a failed hook.
 
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;

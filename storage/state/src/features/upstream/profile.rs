@@ -14,7 +14,9 @@ use crate::identity::users::{Changes, EmailOwner, User};
 impl Connection {
     /// Gives a user the address and the name of a login. An address that the user cannot have is ignored.
     ///
-    /// Invariant: only a verified domain reaches an account. Both the present and the new address are in one.
+    /// Invariant: the present and the new email address must both be in a verified domain of the
+    /// organization. Anybody can connect an identity provider, and could otherwise take over a guest's
+    /// account by changing its address.
     ///
     /// Decision: a user whom a directory provisions follows only the values that have changed since the last login.
     /// Otherwise directory and provider would overwrite each other.

@@ -1,6 +1,7 @@
 //! Responses at the assertion consumer service (SAML Profiles §4.1.4).
 //!
-//! Invariant: one entry spends the assertion's `ID` together with its effect. Exactly one attempt therefore succeeds.
+//! Invariant: an assertion's `ID` is marked as used in the same log entry that accepts the response.
+//! Otherwise a stolen response that is posted to two nodes at once could be accepted twice.
 
 use janua_base::ids::ConnectionId;
 use janua_base::secret::SecretHash;
