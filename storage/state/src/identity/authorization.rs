@@ -1,8 +1,7 @@
 //! Verification of the authorization of a proposal, and the records of its principal.
 //!
-//! Invariant: a credential authorizes a command only while it is valid. `apply` verifies it again.
-//! A request in progress therefore changes nothing after the end of its session or key was
-//! acknowledged.
+//! Invariant: `apply` verifies the session or key of a command again, although the endpoint has done so.
+//! Otherwise a request that was already in progress could change data after its revocation was acknowledged.
 
 use std::net::IpAddr;
 
@@ -143,8 +142,8 @@ impl ApplyContext<'_, '_> {
     /// Rejects a member who is no owner of the organization of the request. A server passes within its scopes. So does a
     /// registered credential, because only owners and the backend issue one.
     ///
-    /// Invariant: whoever changes a domain, a connection or the directory can sign in as every managed member. No
-    /// permission therefore replaces the role, not even `*`.
+    /// Invariant: no permission replaces the role `owner` here, not even `*`. Whoever changes a domain, a
+    /// connection or the directory can sign in as every managed member, and so could become an owner.
     pub fn require_owner(&self) -> Result<(), ApplyError> {
         let is_allowed = match self.principal {
             Principal::User { user, .. } => {

@@ -123,8 +123,9 @@ impl Authorship {
 impl ApplyContext<'_, '_> {
     /// Records the author of a record that gives access, if that is an administrator or the setup link of one.
     ///
-    /// Invariant: a listed resource inherits the author of the secret key that has issued it. An administrator
-    /// therefore cannot hide a key by rotating it, or anything behind another key or its setup link.
+    /// Invariant: a resource that a secret key issues inherits the author of that key. Otherwise an
+    /// administrator could rotate a key, or create a second key or a setup link with it, and the list of
+    /// remaining access at their removal would miss the result.
     pub fn record_author<R: Record>(
         &mut self,
         key: R::Key<'_>,

@@ -26,8 +26,8 @@ use crate::identity::{role_mapping, users};
 
 /// The callbacks of one capability.
 ///
-/// Invariant: a capability with `erase_user` also declares `reset_account`, or its registration fails. A login method
-/// stores records of users, and therefore cannot omit the second callback by mistake.
+/// Invariant: a capability with `erase_user` must also declare `reset_account`, or its registration fails.
+/// Otherwise a new login method could forget the reset, and a thief's credential would survive it.
 pub struct Callbacks {
     /// Removes the records of a user whose account ends.
     pub erase_user: Option<EraseUser>,

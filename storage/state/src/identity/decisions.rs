@@ -1,7 +1,8 @@
-//! The demand for decisions about registrations and logins.
+//! Enforcement of the hooks that decide about registrations and logins.
 //!
-//! Invariant: `NewUser::create` and `sessions::start` reject a command that lacks a decision. Its proposer obtains the
-//! decision and proposes the command again. No login method has code for it, so none can skip it.
+//! Invariant: `NewUser::create` and `sessions::start` reject a command that lacks the decision of a hook. Its
+//! proposer then calls the hook, and proposes the command again. If each login method had to call the hooks
+//! itself, a new one could forget it and admit a denied user.
 
 use serde_json::Value;
 

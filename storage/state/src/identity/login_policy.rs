@@ -1,7 +1,8 @@
 //! The policy of a tenant for logins and registrations: the part of its settings that `apply` enforces.
 //!
-//! Invariant: the records are derived whenever the settings are stored. No deployment configures these values, so a
-//! missing one has the default of its type on every node.
+//! Invariant: the policy is derived from the stored settings alone, and a missing value has the default of
+//! its type. If a node's configuration file supplied defaults, replicas could apply the same login
+//! differently.
 
 use janua_base::email::EmailAddress;
 use janua_base::error::StorageError;

@@ -23,9 +23,9 @@ pub const CAPABILITY: Capability = Capability {
 
 /// Revokes the tokens that grant access because of an earlier proof.
 ///
-/// Invariant: a proof is valid only while nothing about the user has changed. A first factor, a
-/// code or a link ends with a new password, a suspension, or the end of all sessions. It also ends
-/// with a change of the login methods, or when the owner of the address takes over the account.
+/// Invariant: unfinished logins, codes and links end with a new password, a suspension, the end of all
+/// sessions, a change of the login methods, or a reset. Otherwise a thief who has passed the first factor
+/// could finish that login after the owner has changed the password.
 pub(crate) fn revoke_tokens(
     context: &mut ApplyContext<'_, '_>,
     user: &User,

@@ -2,11 +2,12 @@
 //!
 //! Anyone can register an address. Until it is verified, everything in the account may therefore belong to a stranger.
 //!
-//! Invariant: whoever can act as an account has controlled it since its last reset, or has registered it and no proof of
-//! the address has followed.
+//! Invariant: no login method, session or token from before a reset is enough to access the account.
+//! Otherwise a stranger could register a victim's email address, wait until the victim uses the account, and
+//! still get in.
 //!
-//! Decision: the time at which something was set up does not count. All sessions of a stranger descend from the
-//! registration, and so does everything that is set up in them.
+//! Decision: a reset does not spare things by the time of their setup. The stranger may still have a session
+//! from the registration, so even a recent login method or token can be theirs.
 
 use janua_base::ids::{ConnectionId, UserId};
 use serde::{Deserialize, Serialize};

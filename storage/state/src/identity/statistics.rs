@@ -1,6 +1,7 @@
 //! Counters of a tenant: users, organizations, and sign-ups and logins by day.
 //!
-//! Invariant: the counters follow from the events, and change in the entry that writes them.
+//! Invariant: the counters are derived from the events, in the log entry that writes them. If each command
+//! counted for itself, a new way to create or delete users could forget it, and the totals would drift.
 
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;

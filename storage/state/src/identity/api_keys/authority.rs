@@ -1,7 +1,8 @@
 //! The authority of a key, for the setup links and password links that it issues.
 //!
-//! Invariant: the authority ends for good when its key is revoked, expires, is rotated without a grace period, or loses the
-//! scope that has created the link.
+//! Invariant: these links end for good when their key is revoked, expires, is rotated without a grace period,
+//! or loses the scope that has created them. Otherwise the thief of a key could prepare a password link, and
+//! use it after the revocation.
 
 use std::collections::BTreeMap;
 

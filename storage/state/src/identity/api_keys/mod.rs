@@ -143,7 +143,8 @@ impl ApiKey {
     }
 }
 
-/// Invariant: the replaced secret of a key cannot manage keys. Its holder therefore never receives a new secret.
+/// Invariant: during the grace period of a rotation, the old secret cannot manage keys. Otherwise its thief
+/// could rotate again or create a key, and so keep access with a new secret.
 fn require_current_secret(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
     match context.principal {
         Principal::ApiKey { key, secret } if context.get(key)? != Some(CurrentSecret(secret)) => {
@@ -153,7 +154,8 @@ fn require_current_secret(context: &ApplyContext<'_, '_>) -> Result<(), ApplyErr
     }
 }
 
-/// Invariant: no principal gains a scope through a key, neither by adding it nor by receiving a secret.
+/// Invariant: a caller must hold every scope that it gives to a key, and every scope of a key whose secret it
+/// receives. Otherwise a limited key could promote itself by creating or rotating a stronger one.
 fn require_scopes<'a>(
     context: &ApplyContext<'_, '_>,
     mut scopes: impl Iterator<Item = &'a Permission>,
@@ -250,7 +252,8 @@ impl Command for Rotate {
     }
 }
 
-/// Invariant: a given secret never overwrites that of another key, and an ended one never returns.
+/// Invariant: a secret that the caller supplies must be new. Keys are stored under their hash, so a duplicate
+/// would overwrite another key. A revoked secret may have leaked.
 fn require_unused(context: &ApplyContext<'_, '_>, hash: SecretHash) -> Result<(), ApplyError> {
     context.reject_ended_secret(hash)?;
     if context.contains::<ApiKey>(hash)? { Err(Rejection::KeyTaken.into()) } else { Ok(()) }

@@ -1,7 +1,7 @@
 //! The tenants of given API keys, in shard 0. A generated key contains its tenant and needs no route.
 //!
-//! Invariant: a route grants nothing, and outlives its key and its tenant. No other tenant therefore receives the requests
-//! of applications that still send that key.
+//! Invariant: a route remains after its key or tenant is deleted, and grants nothing by itself. Otherwise
+//! another tenant could claim the key, and receive the requests of applications that still send it.
 
 use janua_base::ids::TenantId;
 use janua_base::secret::SecretHash;

@@ -1,7 +1,7 @@
 //! The secret keys of applications.
 //!
-//! Decision: such a key is an [`ApiKey`] without a `CurrentSecret`. It authenticates as any other key, but no list,
-//! document or command of API keys reaches it.
+//! Such a key is an [`ApiKey`] without a `CurrentSecret`. It authenticates like any other key, but the lists,
+//! commands and configuration documents of API keys do not see it.
 
 use janua_base::ids::ApiKeyId;
 use janua_base::secret::SecretHash;

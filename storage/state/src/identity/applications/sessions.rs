@@ -1,7 +1,8 @@
 //! The sessions of applications, and their end after a denial.
 //!
-//! Invariant: each use of such a session applies the rule, and commits a denial before it reports it. The reviews also
-//! end the sessions that nobody uses, so that a wider rule restores none.
+//! Invariant: each use of such a session checks the application's access rule, and a denial ends the session
+//! before it is reported. A background review ends the unused ones. Otherwise a denied session would work
+//! again when somebody widens the rule.
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;

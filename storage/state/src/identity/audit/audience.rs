@@ -1,7 +1,8 @@
 //! The organizations that may read an event, and the form in which they receive it.
 //!
-//! Invariant: `of` alone decides this, when the event is written. A removed domain or an ended membership therefore
-//! concerns later events only. The audit log, event lists, streams and webhooks all read through `Event::shown_to`.
+//! Invariant: `of` decides this once, when the event is written. An organization that verifies a domain later
+//! therefore cannot read the earlier logins of its users. The audit log, event lists, streams and webhooks
+//! all read through `Event::shown_to`.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
@@ -159,8 +160,9 @@ fn visibility_of_member(
 
 /// The readers that may not see the whole account in the snapshot of an event.
 ///
-/// Invariant: an organization reads the whole account only if it manages the user, or if the account was created for it.
-/// An action of its directory or of a server reveals no more of a guest than the list of members does.
+/// Invariant: an organization reads the whole account only if it manages the user, or if the account was
+/// created for it. Otherwise its directory could change a guest just to read more in the event than the list
+/// of members shows.
 pub(super) fn restrictions(
     context: &ApplyContext<'_, '_>,
     event: &PendingEvent,

@@ -3,8 +3,8 @@
 //! The first line is a signed head of the events before the export, and the last line one of all events. Between them,
 //! each line is the canonical JSON of an event with its hash, and with its salt if that is still stored.
 //!
-//! Invariant: each text has only one valid form. The verifier writes every line again and compares it, so that no
-//! changed byte escapes it.
+//! Invariant: each line has only one valid form, which the verifier writes again and compares byte by byte.
+//! Otherwise an edit that parsing hides, such as a duplicate JSON key, would pass the verification.
 
 use std::collections::BTreeMap;
 

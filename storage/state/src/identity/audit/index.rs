@@ -1,10 +1,11 @@
 //! Indexes of events. For each user, actor, type and organization there is a numbered list of events. A page of results and the
 //! number of results therefore cost the same in a short and in a long log. Addresses have a plain index for the erasure.
 //!
-//! Invariant: the entry that writes or removes an event changes its indexes.
+//! The indexes change in the log entry that writes or removes an event.
 //!
-//! Decision: the newest entries of a list share one record with its bounds. Most events therefore change that record and
-//! insert none. An insertion among the records of many users reads and rewrites a page of the database.
+//! Decision: the newest entries of a list share one record with its bounds, so most events update that record
+//! and insert none. An insertion costs more, because it reads and rewrites a database page among the records
+//! of many users.
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;

@@ -15,7 +15,7 @@ use crate::identity::sessions::{LOGGED_IN, LOGIN_FAILED};
 impl ApplyContext<'_, '_> {
     /// Writes an event together with the changes of the command.
     ///
-    /// Invariant: an event names the party that has caused it, unless the event is about that party.
+    /// The event names the party that has caused it as its actor, unless it is about that party.
     pub fn record(&mut self, event: PendingEvent) {
         let named = self.initiator.clone().or_else(|| self.impersonator.clone());
         let event = match named.or_else(|| self.actor(&event)) {

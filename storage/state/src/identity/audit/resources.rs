@@ -1,6 +1,7 @@
 //! The fields of each resource in the snapshot of an event.
 //!
-//! Invariant: they equal those of the resource's `GET`. `tests/api/event_objects.rs` compares them.
+//! Invariant: they equal those of the resource's `GET`, so that the receiver of a webhook can parse both with
+//! the same code. `tests/api/event_objects.rs` compares them.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;

@@ -124,7 +124,8 @@ impl Retention {
 
 /// Applies the setting `auditRetentionDays` of a tenant. With 0, events remain for ever.
 ///
-/// Decision: the log of the console keeps its events. It has neither this setting nor an export.
+/// Decision: the audit log of the console keeps its events for ever. It has neither this setting nor an
+/// export, so nobody could save them before their removal.
 pub(crate) fn configure(
     context: &mut ApplyContext<'_, '_>,
     settings: &str,

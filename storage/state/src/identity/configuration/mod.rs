@@ -118,7 +118,8 @@ impl Command for ApplyDocument {
 
 /// Rejects a completed command that has changed a managed resource or setting.
 ///
-/// Invariant: one rule decides for all commands and routes, from the records that they have written.
+/// Invariant: this one check runs after every command, and looks at the records that it has written. With a
+/// check in each endpoint, a forgotten one could change what a configuration document manages.
 pub(crate) fn reject_drift(
     context: &ApplyContext<'_, '_>,
     command: &CommandType,

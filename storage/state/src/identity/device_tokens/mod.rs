@@ -88,7 +88,9 @@ impl DeviceToken {
 /// Issues the token of a login. `new_device` is the id for a device without a valid token. Returns false for a
 /// restricted login, which receives none.
 ///
-/// Invariant: the identity provider of an organization neither obtains nor displaces the tokens of a guest.
+/// Invariant: a login that is restricted to an organization gets no device token. Its identity provider can
+/// sign in as a guest at will, and could otherwise collect tokens for more password guesses, or displace the
+/// guest's own devices.
 pub(super) fn issue(
     context: &mut ApplyContext<'_, '_>,
     session: &Session,
@@ -180,9 +182,10 @@ fn counter_prefix(user: UserId) -> String {
 }
 
 impl View<'_> {
-    /// The name under which a request for a mail counts: that of all devices of the user, else the email address.
+    /// The key of the rate limit for a mail: one for all known devices of the user, else the address.
     ///
-    /// Invariant: a stranger who uses up the limit of an address does not keep its user from signing in.
+    /// Invariant: the known devices of a user have a limit of their own. Otherwise a stranger could use up
+    /// the limit of the email address, and its owner would receive no login mail.
     pub(crate) fn mail_counter(
         &self,
         email: &str,
@@ -199,7 +202,8 @@ impl View<'_> {
 
     /// The key of the [`Lockout`] that applies to a login with a password: that of the device, else the email address.
     ///
-    /// Invariant: more tokens bring no more guesses. Beyond `MAX_COUNTERS`, a device counts for the email address.
+    /// Invariant: at most `MAX_COUNTERS` devices have a counter of their own; the others share that of the
+    /// email address. Otherwise each further device token would give an attacker more guesses.
     pub fn login_counter(
         &self,
         email: &str,

@@ -154,8 +154,9 @@ pub(crate) fn end_undo_links(
 /// Restores an earlier address, because its reader did not request the change. The caller saves the
 /// user.
 ///
-/// Invariant: the party that has changed the address loses all access. So does a party that has
-/// registered the old address since, unless it has ever verified one. The link deletes no other account.
+/// Invariant: the account is reset, because a thief may have changed the address. If another account has
+/// taken the old address since, it is deleted, or the thief could block the undo by registering it. An
+/// account that has ever verified an address is never deleted: the link fails instead.
 pub(super) fn undo(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,

@@ -229,7 +229,8 @@ impl Command for Confirm {
 }
 
 impl Confirm {
-    /// Invariant: the party whose changes are undone cannot restore an address from after the first of them.
+    /// Invariant: an undo also invalidates the undo links of all later changes. A thief who has changed the
+    /// email address twice holds such a link, and could otherwise take the account back.
     fn undo(self, context: &mut ApplyContext<'_, '_>) -> Result<Confirmation, ApplyError> {
         let (token, earlier) = OneTimeToken::find::<EarlierEmail>(context, self.token)?;
         let mut user = user_of(context, earlier.user)?;

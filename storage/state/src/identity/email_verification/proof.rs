@@ -1,6 +1,8 @@
 //! Proof that the reader of a mail also uses the account.
 //!
-//! Decision: a mailed link alone verifies nothing. Its reader may innocently confirm the registration of a stranger.
+//! Decision: a mailed link verifies an email address only together with a proof of the account, such as its
+//! password or session. Otherwise a stranger could register the address, and its owner's innocent click would
+//! verify the stranger's account.
 
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
@@ -61,8 +63,9 @@ impl AccountProof {
 
     /// True if the client may use a verification token.
     ///
-    /// Invariant: nobody can push an account onto the reader of another address. A stranger can sign that reader in to
-    /// the account, by a magic link. A new address therefore needs the session that has asked for it, or the password.
+    /// Invariant: a new email address is confirmed only with the password, or in the session that has
+    /// requested it. Any other session is not enough: an attacker could sign the victim in to the attacker's
+    /// account by a magic link, and the victim would then confirm their own address for it.
     pub fn confirms(
         &self,
         view: &View<'_>,

@@ -114,7 +114,8 @@ impl View<'_> {
         Ok(scope != Scope::Tenant
             || TenantGroupIds::read(self, user)?.len() < MAX_GROUPS_OF_USER as usize
             || self.contains::<UserGroup>((scope, (user, group)))?
-            // Invariant: nobody avoids a second factor by joining other groups.
+            // Invariant: the limit does not apply to a group that requires MFA. Otherwise a user could avoid
+            // the second factor by joining enough other groups first.
             || self.groups_with_mfa()?.contains(&group))
     }
 }

@@ -1,7 +1,8 @@
 //! The index of all entries of `memberOf` in a tenant.
 //!
-//! Decision: it is one record of at most 200 KB that needs no decoding. A rule then costs one read, and a change one
-//! write. A stored list of inherited groups for each group would grow with the square of their number.
+//! Decision: the graph is one record of at most 200 KB that needs no decoding, so an access check costs one
+//! read and a change one write. Storing the inherited groups of each group instead would grow with the square
+//! of their number.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +29,8 @@ pub(crate) struct GroupGraph {
     ids: Vec<u8>,
     /// Pairs of 16-bit positions in `ids`: a group, and one that it gives.
     ///
-    /// Invariant: the entries that name a group precede its own entries, so one pass follows all chains.
+    /// Invariant: the pairs are sorted topologically: those that give a group precede those that start at it.
+    /// A lookup makes only one pass, and would miss inherited groups in any other order.
     #[serde(with = "codec::bytes")]
     entries: Vec<u8>,
     /// The groups with entries that are missing in their LDAP directory.

@@ -1,6 +1,8 @@
 //! Groups in groups.
 //!
-//! Invariant: no record of a user contains an inherited group. Each use reads the graph, so a removal applies at once.
+//! Invariant: inherited groups are never stored with a user; each check reads the graph. Otherwise the
+//! members of a group that was taken out of another would keep its access until all their records were
+//! rewritten.
 
 use std::collections::BTreeSet;
 

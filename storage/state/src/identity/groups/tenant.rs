@@ -101,9 +101,11 @@ fn set_mapped(
 
 /// Applies the `groupMapping` of a tenant's provider to a login. Groups outside the mapping stay.
 ///
-/// Invariant: an account that may still pass to the owner of its address joins no group. That person would inherit it.
+/// Invariant: a self-registered account with an unverified email address joins no group. The real owner of
+/// that address can still take the account over, and would inherit the groups of another person.
 ///
-/// Decision: an omitted claim removes the user. Nothing then proves the membership.
+/// Decision: a login without the groups claim leaves all mapped groups. Otherwise a user whose provider omits
+/// the claim, for example because it is too large, would keep groups that they have lost there.
 pub(crate) fn apply_mapping(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
@@ -130,7 +132,8 @@ pub(crate) fn apply_mapping(
 
 /// Removes a user from the groups in the `groupMapping` of an account that is unlinked.
 ///
-/// Invariant: one account at a provider gives its groups to one user at a time.
+/// Invariant: the groups leave with the link. Otherwise one account at a provider could be linked to several
+/// users in turn, and give its groups to each of them.
 pub(crate) fn leave_mapped(
     context: &mut ApplyContext<'_, '_>,
     user: UserId,

@@ -1,6 +1,7 @@
 //! Links whose subject is an email address. Unlike a permanent id, such a subject can pass to another person.
 //!
-//! Invariant: the next holder of an email address does not sign in to the account of the previous one.
+//! Invariant: such a link ends when the user's email address changes. Otherwise a new employee who receives
+//! the old address at the provider would sign in to the account of its previous holder.
 
 use janua_base::error::StorageError;
 use janua_base::upstream_account::Account;

@@ -211,10 +211,12 @@ impl Identity {
 
     /// True if the link to a connection has ended.
     ///
-    /// Invariant: a connection signs in only the users whom its organization manages, and the guests who have linked
-    /// it. A link that a managed login has created or used ends with the domain, and with a change of the address.
+    /// Invariant: a connection signs in only the users whom its organization manages, and the guests who have
+    /// linked it themselves. The link of a managed user ends with the domain, and with a move to another one.
+    /// Otherwise the organization could still sign in to accounts that it no longer controls.
     ///
-    /// Decision: the removal of a domain writes nothing for each member. An ended link is removed when it is next used.
+    /// Decision: this is checked when a link is used, so that the removal of a domain need not write a record
+    /// for each of its members.
     fn has_ended(&self, view: &View<'_>, profile: &Profile) -> Result<bool, StorageError> {
         let Some(id) = self.account.connection() else { return Ok(false) };
         let Some(ConnectionOwner(organization)) = view.get(id)? else { return Ok(false) };

@@ -1,7 +1,8 @@
 //! The tokens of linked accounts, with which a backend calls the API of a provider.
 //!
-//! Invariant: a refresh locks its tokens in the log before it calls the provider. No other request sends the same refresh
-//! token meanwhile, also not at a new leader. A provider may take that for theft, and end the grant.
+//! Invariant: a refresh locks its tokens in the log before it calls the provider. Otherwise a parallel
+//! request, or a new leader, could send the same refresh token again. A provider may take that for theft, and
+//! revoke the grant.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -88,7 +89,9 @@ impl Identity {
 
 /// The tokens of a login that has no session yet.
 ///
-/// Invariant: a first factor alone does not choose the account at the provider to which the backend sends a user's data.
+/// Invariant: they are stored for the user only when the session starts. Otherwise an attacker who lacks the
+/// second factor could still replace them, and the backend would send the user's data to the attacker's
+/// account at the provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PendingTokens {
     /// Digest of the account at the provider.
@@ -140,7 +143,8 @@ impl Command for FinishTokenRefresh {
     const NAME: &'static str = "oauth.finish_token_refresh";
     type Reply = ();
 
-    /// Invariant: the result replaces only the tokens from which it came. It undoes neither an end nor a later login.
+    /// Invariant: the result replaces only the tokens with which the refresh began. Otherwise a slow refresh
+    /// could bring back tokens that were deleted meanwhile, or overwrite those of a later login.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { before, tokens } = self;
         let Some(mut stored) = context.view().provider_tokens(before.user, &before.provider)?

@@ -1,10 +1,12 @@
 //! The rules of organizations for the sessions of their members.
 //!
-//! Invariant: each place where a session starts, continues or acts calls one of these functions. They read the
-//! current records, so that a changed rule applies to the next request.
+//! Invariant: each place where a session starts, continues or acts calls one of these functions, and they
+//! read the current records. A new rule, such as an IP range, thus applies to the next request of existing
+//! sessions, and not only to new logins.
 //!
-//! Invariant: only a verified domain reaches an account. The rules for a managed member apply to logins and sessions.
-//! The rules for a guest apply to requests in the organization. `ssoRequired` applies to every address of the domain.
+//! Invariant: rules restrict the logins and sessions only of managed members, whose domain the organization
+//! has verified. For a guest, they apply only to requests in the organization, or any owner could lock a
+//! guest out of the whole tenant. `ssoRequired` applies to every address of the domain.
 
 use std::net::IpAddr;
 
@@ -111,8 +113,9 @@ impl View<'_> {
 
 /// The only organization in which a session can act; `None` for an ordinary session.
 ///
-/// Invariant: an identity provider gives access to an account only while its organization manages the address. Anybody
-/// can connect a provider, and its operator can sign in as everybody who has linked it.
+/// Invariant: a login through a connection reaches the whole account only while its organization manages the
+/// email address. Anybody can connect an identity provider, and could otherwise act everywhere as each guest
+/// who has linked it.
 pub fn restriction(
     view: &View<'_>,
     user: UserId,
@@ -212,8 +215,9 @@ pub fn require_methods(
 
 /// The membership that the next access token of a session describes.
 ///
-/// Invariant: a token grants what the server would grant. It names no organization that would reject the request. A
-/// restricted session receives no token instead: an application would take it for an ordinary one.
+/// Invariant: a token names no organization whose rules would reject the request, because applications trust
+/// it without asking. A restricted session then gets no token at all: without an organization, it would pass
+/// for an ordinary one.
 pub(crate) fn membership_of_token(
     view: &View<'_>,
     request: SessionRequest<'_>,

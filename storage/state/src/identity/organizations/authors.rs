@@ -1,7 +1,8 @@
 //! Authors of invitations and registered credentials.
 //!
-//! Invariant: such a credential works only while its author could issue it again. Each use checks this with
-//! `View::active_author`. `withdrawal` removes the credential, so that it stays invalid if the author returns.
+//! Invariant: such a credential works only while its author could issue it again. Otherwise a member could
+//! prepare an invitation, and use it to return after a removal. Each use checks `View::active_author`.
+//! `credential_withdrawal` also removes the credential, so that it stays invalid if the author returns.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

@@ -1,7 +1,7 @@
 //! Withdrawal of the invitations and registered credentials of an author. After the reset of an account, it also
 //! disables everything else that the author has set up, such as connections.
 //!
-//! Decision: the entry of the cause does the work, up to a limit. A job continues it.
+//! The log entry of the cause does as much of this work as fits. A background job does the rest.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

@@ -16,7 +16,8 @@ impl View<'_> {
 
     /// Rejects a user whom a directory manages.
     ///
-    /// Invariant: no member escapes a directory, by another email address or by a new account.
+    /// Invariant: such a user can neither change the email address nor delete the account. Otherwise an
+    /// employee could move the account out of the directory's reach, and a later deactivation would miss it.
     pub(crate) fn require_no_directory(&self, user: &User) -> Result<(), ApplyError> {
         let is_managed = user.ldap.is_some() || self.directory_of(&user.profile)?.is_some();
         if is_managed { Err(Rejection::ProvisionedMember.into()) } else { Ok(()) }

@@ -1,7 +1,8 @@
 //! Memberships from before the first proof of an address. A stranger may have caused them.
 //!
-//! Decision: they stay, because most are the owner's own. An organization with other members keeps the account as it was
-//! before the proof, until the user selects the organization. Its lists and counts therefore do not change.
+//! Decision: they stay, because most are the owner's own. But a stranger may have joined the account to an
+//! organization to watch its real owner. An organization with other members therefore sees the account as it
+//! was before the proof, until the user selects it. Its lists and counts do not change.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
@@ -105,7 +106,9 @@ impl View<'_> {
 
     /// The account of a member, as the organization may see it.
     ///
-    /// Invariant: every response that shows a member to an organization takes the account from here. It is never saved.
+    /// Invariant: every response that shows a member to an organization takes the account from here, or it
+    /// would reveal the present profile of a hidden member. The result must never be saved, because its
+    /// profile may be outdated.
     pub fn account_of(&self, member: &Member) -> Result<Option<User>, StorageError> {
         let Some(user) = self.get::<User>(member.user)? else { return Ok(None) };
         if !self.is_hidden(member)? {

@@ -1,7 +1,8 @@
 //! Features that the tenant grants to organizations: single sign-on, SCIM and webhooks.
 //!
-//! Invariant: each command that creates or changes a resource of a feature calls [`ApplyContext::require_feature`].
-//! Reading, disabling and deleting need no feature.
+//! Invariant: each command that creates or changes a resource of a feature calls
+//! [`ApplyContext::require_feature`]. Reading, disabling and deleting need no feature, so that an
+//! organization that has lost one can still revoke a leaked SCIM token.
 //!
 //! Decision: existing connections, SCIM tokens and webhooks continue without their feature. Otherwise the end of a
 //! subscription would lock members out, and would stop the deactivation of those who leave.

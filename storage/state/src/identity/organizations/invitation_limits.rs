@@ -1,6 +1,7 @@
 //! Limits of the mails that organizations send: invitations and setup links.
 //!
-//! Invariant: every count belongs to a sender. A stranger therefore cannot use up the invitations of an address.
+//! Invariant: mails are counted per sender, and never per recipient alone. Otherwise a stranger could use up
+//! the limit of an email address, and no other organization could invite that person.
 
 use std::time::Duration;
 

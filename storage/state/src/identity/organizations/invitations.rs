@@ -1,6 +1,7 @@
 //! Invitations to organizations. A mailed token proves that its reader owns the address.
 //!
-//! Invariant: an invitation is accepted in one entry, together with the account, the membership and the session.
+//! Invariant: one log entry uses up the invitation and creates the account, the membership and the session.
+//! Otherwise a crash in between could leave the invitee with a used link and no membership.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

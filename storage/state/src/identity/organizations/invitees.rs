@@ -1,7 +1,7 @@
 //! Invitations by their address.
 //!
-//! Invariant: an address has at most one invitation to an organization. A later invitation and every way of joining end
-//! it, so no link outlives the membership for which it was sent.
+//! Invariant: an email address has at most one open invitation to an organization, and joining in any way
+//! ends it. Otherwise a removed member could return with a link that was left over.
 
 use std::ops::ControlFlow;
 

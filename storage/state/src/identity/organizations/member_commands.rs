@@ -15,8 +15,8 @@ use crate::identity::users::{Status, User};
 
 /// Adds a user to the organization of the request, without an invitation.
 ///
-/// Decision: only a server may do this. The rules of an organization apply to every login of its members. A user who could
-/// add others would lock them out.
+/// Decision: only the backend may do this; members must invite. Otherwise any owner could add users without
+/// their consent, read their profiles, and subject them to the organization's rules.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddMember {
     pub user: UserId,
@@ -155,7 +155,8 @@ fn require_may_leave(
 
 /// True if the rules of an organization reject the current session.
 ///
-/// Invariant: no user is trapped. A last owner who can neither appoint another one nor change the rules can leave.
+/// Invariant: a last owner whom the rules lock out may leave. They can neither appoint a successor nor change
+/// the rules, so anybody could otherwise trap a user by transferring such an organization to them.
 pub(super) fn is_locked_out(
     context: &ApplyContext<'_, '_>,
     organization: &Organization,

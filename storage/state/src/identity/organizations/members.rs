@@ -1,7 +1,9 @@
 //! Members of organizations, with their roles and direct permissions.
 //!
-//! Invariant: an organization has an owner, with three exceptions: a server has created it without one, its rules have
-//! locked out the last owner, or the account of the last owner has given way to the owner of its address.
+//! Invariant: the last owner cannot leave or be demoted, because no member could then appoint another. An
+//! organization lacks an owner only if the backend or an import has left it so, if its rules have locked the
+//! last owner out, or if that owner's unverified account has given way to the real holder of its email
+//! address.
 
 use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
@@ -269,7 +271,9 @@ impl View<'_> {
     /// The payer for an organization. The organizations of a user divide one share while that user is their creator
     /// and an owner.
     ///
-    /// Invariant: a former owner uses up nothing of an organization, and nobody pays for one that they have received.
+    /// Invariant: a user pays only for organizations that they have created and still own. Otherwise a former
+    /// owner could use up the share of an organization, or an attacker could transfer a busy one to a victim
+    /// and use up theirs.
     pub fn payer_of(&self, id: OrganizationId) -> Result<Payer, StorageError> {
         let creator = self.storage_of(id)?.and_then(|storage| storage.creator);
         let member = creator.map_or(Ok(None), |user| self.get::<Member>((id, user)))?;

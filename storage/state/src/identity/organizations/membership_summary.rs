@@ -1,10 +1,12 @@
 //! The summary of a user's memberships.
 //!
-//! Invariant: a login, a refresh and a check read this one record, and two organizations: the selected one, and the one that
-//! manages the user. Of the others, they read only what [`RuleLimits`] allows.
+//! Invariant: a login, a refresh and a token check read this one record and two organizations: the selected
+//! one, and the one that manages the user. Of the others, they read only what [`RuleLimits`] allows.
+//! Otherwise owners with large settings could slow down every request of their members.
 //!
-//! Invariant: a changed rule applies at once. Until a job has copied it to the summaries of all members, [`TenantRules`]
-//! contains it, and requests read their membership in that organization too.
+//! Invariant: a changed rule applies at once, although a job copies it to the members' summaries in steps.
+//! Until then, [`TenantRules`] contains it, and requests also read their membership there. Otherwise the
+//! members whom the job has not reached would still pass under the old rule.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

@@ -171,8 +171,8 @@ impl View<'_> {
         })
     }
 
-    /// Decision: one request cannot read the whole index of a large organization. If names begin with the text, it
-    /// reads only those.
+    /// Decision: in a large organization, the search returns only the names that begin with the text, if
+    /// there are any. A search for substrings would have to scan more of the index than one request may read.
     fn search_members(
         &self,
         organization: OrganizationId,

@@ -1,6 +1,7 @@
 //! Seats: the members that count for `maxMembers`. A member whom the organization's directory has deactivated has none.
 //!
-//! Invariant: each [`ReleasedSeat`] belongs to such a member, and [`MemberCounts`] has their number.
+//! Invariant: [`MemberCounts`] changes together with each [`ReleasedSeat`]. The used seats are computed from
+//! that count alone, so a wrong one would admit too many members, or too few.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

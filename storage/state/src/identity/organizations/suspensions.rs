@@ -1,6 +1,7 @@
 //! Suspension of guests by the directory of an organization.
 //!
-//! Invariant: a suspension outlives the membership. A guest who leaves and joins again is still suspended.
+//! Invariant: a suspension outlives the membership. Otherwise a guest could lift it by leaving and joining
+//! again.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

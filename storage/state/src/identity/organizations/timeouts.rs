@@ -1,7 +1,9 @@
 //! Idle timeouts. An organization's `sessionTimeout` ends the session of a managed member. The session of a guest
 //! continues, and loses access to the organization. The tenant's `tokens.idleTtl` ends every session but offline ones.
 //!
-//! Invariant: an elapsed timeout stays elapsed after a change of the setting, also if no request has noticed it.
+//! Invariant: a timeout that has elapsed stays elapsed, even if no request has noticed it. Otherwise raising
+//! or removing the setting would revive sessions that had already ended. Each change stores a cutoff for
+//! this.
 
 use std::time::Duration;
 

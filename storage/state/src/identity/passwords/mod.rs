@@ -73,9 +73,9 @@ pub struct RecordFailedLogin {
 
 /// Counts a wrong password in a session.
 ///
-/// Decision: these are counted separately from failed logins, which anyone can cause. A stranger
-/// who locks an address does not keep its owner from their settings. The thief of a session has as
-/// few attempts as a stranger.
+/// Decision: these are counted separately from failed logins, which anyone can cause. Otherwise a stranger
+/// who locks the email address would also keep its signed-in owner from confirming changes. The thief of a
+/// session still has as few attempts as a stranger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordFailedReauthentication {
     pub policy: LockoutPolicy,
@@ -100,7 +100,8 @@ impl std::fmt::Debug for SetPassword {
 }
 
 impl User {
-    /// Invariant: a verified password authorizes a command only while it is the user's password.
+    /// Invariant: the password that a node has verified must still be the current one when the command is
+    /// applied. Otherwise a thief's request that overlaps with a password reset would still succeed.
     pub(crate) fn require_password(&self, verified: Option<u32>) -> Result<(), Rejection> {
         let present = self.login_password().map(|password| password.generation);
         if present == verified { Ok(()) } else { Err(Rejection::InvalidCredentials) }
@@ -119,8 +120,9 @@ impl User {
         self.set_password(phc, now)
     }
 
-    /// Invariant: no generation is used twice. A user without a password may have had one before;
-    /// the time in seconds is always greater than the number of passwords.
+    /// Invariant: no generation is used twice, or a command that has verified an old password would pass
+    /// `require_password`. A user without a password may have had one before, so the count restarts at the
+    /// time in seconds, which exceeds every earlier generation.
     pub(crate) fn replace_password(&mut self, phc: String, now: Timestamp) {
         let generation = match &self.password {
             None => u32::try_from(now.unix_seconds()).unwrap_or(u32::MAX),
@@ -206,7 +208,8 @@ impl ImpersonalReply for OpenAttempt {}
 
 /// Counts an attempt before a directory or a hook receives its password. A locked counter rejects it.
 ///
-/// Invariant: no timeout, crash or change of the leader brings a free guess.
+/// Invariant: the attempt is counted first, and withdrawn if the password was right. If it were counted
+/// afterwards, each timeout, crash or change of the leader would give an attacker a free guess.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BeginAttempt {
     /// Key of the lockout.
@@ -255,7 +258,9 @@ impl Command for EndAttempt {
         }
         let Some(rejection) = self.rejection else { return Ok(()) };
         if rejection == Rejection::InvalidCredentials {
-            // Invariant: a late rejection renews a lock. It may be that of an open attempt, whose timeout would remove it.
+            // Invariant: a rejection that arrives late renews an existing lock. That lock may come from
+            // another attempt that is still open. If that one timed out, it would remove the lock, and this
+            // wrong password would not count.
             if let Some(lock) = context.get::<Lockout>(&counter)?
                 && lock.closed(context.now).is_some()
             {
@@ -308,8 +313,8 @@ impl Command for SetPassword {
 
 /// Rejects an attempt while its name is locked.
 ///
-/// Invariant: while an address is locked, no response distinguishes valid passwords from wrong
-/// ones.
+/// Invariant: during a lock, a correct password gets the same response as a wrong one. Otherwise an attacker
+/// could keep guessing, and sign in when the lock ends.
 pub fn require_unlocked(
     context: &ApplyContext<'_, '_>,
     name: &str,

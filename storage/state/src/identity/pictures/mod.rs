@@ -1,7 +1,8 @@
 //! Uploaded pictures: the avatars of users, and the logos of organizations.
 //!
-//! Invariant: a picture exists while the field of its owner refers to it. Only the commands of this module write such a
-//! reference; every other value of the field is a URL.
+//! Invariant: a picture is deleted when the field of its owner stops referring to it. Only the commands of
+//! this module write such a reference; every other value is a URL. Otherwise a user could point their avatar
+//! at another person's picture, and delete it by the next change.
 
 pub(super) mod records;
 

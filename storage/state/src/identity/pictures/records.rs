@@ -18,7 +18,8 @@ janua_base::declare_ids! {
 impl PictureId {
     /// Returns the value of the field `avatar` or `logo` that refers to the picture.
     ///
-    /// Decision: it is a path below the tenant's URL, because the host and the id of a tenant can change.
+    /// Decision: it is a path below the tenant's URL, because a stored absolute URL would break when the host
+    /// or the id of the tenant changes.
     pub fn path(self) -> String {
         format!("{PATH}{self}")
     }

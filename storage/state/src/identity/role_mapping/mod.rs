@@ -48,7 +48,8 @@ pub const CHANGED: EventType =
 
 /// Changes the role mapping of the organization of the request. `None` leaves a value.
 ///
-/// Decision: a setup link may give any role but `owner`, because it acts for an owner or the backend.
+/// Decision: a setup link may map groups to any role but `owner`, although it does not hold their
+/// permissions. It acts for the owner or the backend that has issued it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetRoleMapping {
     pub default_role: Option<RoleId>,

@@ -91,8 +91,8 @@ impl Remapping {
 
 /// Updates the roles of the members whom a command has unlinked from a connection.
 ///
-/// Decision: this runs after the command. A login may replace a link, and the member must not lose the roles in between,
-/// because their invitations and access keys would end.
+/// Decision: this runs after the command, because a login may unlink and link again in one command. If the
+/// member lost the roles in between, their invitations and access keys would end.
 pub(crate) fn after_unlinking(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
     let mut unlinked = Vec::new();
     for (tenant, event) in &context.events {

@@ -102,8 +102,9 @@ impl RoleRules {
 
     /// Gives a stored member the roles that follow from the present state. It does nothing for any other user.
     ///
-    /// Decision: the groups of logins begin to decide at the member's next login. Earlier logins have not stored their
-    /// groups, so an administrator would lose the role that the first entry is meant to give.
+    /// Decision: for a member with manual roles, the groups from single sign-on take effect only at the next
+    /// login. Earlier logins have not stored their groups, so the first entry of a mapping would otherwise
+    /// demote the administrator whom it is meant to match.
     pub fn apply(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -138,7 +139,8 @@ impl RoleRules {
         result
     }
 
-    /// Invariant: groups never decide for an owner, so that a wrong mapping locks nobody out.
+    /// Invariant: groups never decide the roles of an owner. Otherwise a wrong mapping could demote all
+    /// owners, and none would be left to correct it.
     fn can_decide_for(&self, member: &Member) -> bool {
         self.has_entries() && !member.is_owner()
     }

@@ -140,7 +140,9 @@ impl View<'_> {
 
     /// True if a member could grant a role and permissions before each unfinished change of a tenant role after `since`.
     ///
-    /// Invariant: a credential stays invalid if a change is undone before the withdrawal has reached its organization.
+    /// Invariant: an invitation or token whose author has lost a permission stays invalid, even if the tenant
+    /// role gets it back. The job that withdraws such credentials may not have reached this organization yet,
+    /// so they would otherwise work again.
     pub(crate) fn was_grantable(
         &self,
         member: &Member,
@@ -174,7 +176,8 @@ impl View<'_> {
 
     /// The reason for which the holder of `held` may not give or remove these roles and permissions, if there is one.
     ///
-    /// Invariant: a member grants no more than they hold, and only an owner gives or removes the role `owner`.
+    /// Invariant: a member grants only permissions that they hold, and only an owner gives or removes the
+    /// role `owner`. Otherwise anybody who manages members could promote themselves.
     pub fn refusal_to_grant(
         &self,
         held: &Grants,

@@ -1,7 +1,8 @@
 //! Roles of organizations, and the permissions that they grant.
 //!
-//! Decision: a member has one main role and may have further ones. A check reads the member and its custom roles, of
-//! which there are few. A changed role therefore takes effect at once, however many members have it.
+//! Decision: a member stores the ids of a main role and of any further ones, and no copy of their
+//! permissions. Each check reads these few roles. A changed role therefore takes effect at once, without
+//! rewriting its members.
 
 mod catalogue;
 mod custom;

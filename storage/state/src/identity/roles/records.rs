@@ -1,9 +1,11 @@
 //! Records of roles, permission definitions and resource grants.
 //!
-//! Invariant: a grant ends with its permission, and a new permission with the same id does not restore it. Each deletion
-//! starts a revision. A list of granted permissions has the revision of its grant, and a later definition is not in it.
+//! Invariant: a permission that is deleted and then defined again does not return to its former holders,
+//! although their records still list its id. Each deletion starts a revision, and a list of granted
+//! permissions includes only the definitions that existed at its own revision.
 //!
-//! Decision: no change of a permission visits its holders, so that it applies at once in every organization.
+//! Decision: a change of a permission does not rewrite its holders. They can be too many for one log entry,
+//! and the change must apply in all organizations at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

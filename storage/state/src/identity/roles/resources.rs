@@ -1,7 +1,8 @@
 //! Permissions of a member for one resource of the tenant's application. Only a check that names the resource reads them.
 //!
-//! Invariant: grants end with the membership, however many there are. They belong to a numbered list. The end of the
-//! membership removes the list, and a later membership gets another number.
+//! Invariant: all grants end with the membership, although a job deletes them in steps. They belong to a
+//! numbered list, and a later membership gets another number. Otherwise a member who rejoins would regain the
+//! grants that are not deleted yet.
 
 use std::ops::ControlFlow;
 

@@ -1,8 +1,10 @@
 //! Roles that a tenant defines for all its organizations.
 //!
-//! Decision: no command here reads an organization. Each use reads the present role, and a [`TenantWithdrawal`] cleans up.
+//! Decision: no command here visits the organizations, which can be too many for one log entry. Each check
+//! reads the present role, so a change still applies at once. A [`TenantWithdrawal`] cleans up afterwards.
 //!
-//! Invariant: a holder stores the revision of the role with its key. A key that is created again restores no grant.
+//! Invariant: a holder stores the role's revision together with its key. Otherwise a role that is deleted and
+//! created again with the same key would return to its former holders.
 
 use std::borrow::Cow;
 

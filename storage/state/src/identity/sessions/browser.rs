@@ -1,7 +1,8 @@
 //! The session of a browser, and the sessions that applications have obtained through it.
 //!
-//! Invariant: the last activity and the expiry of an application's session are never later than those of its browser's
-//! session. A check of the former therefore need not read the latter.
+//! Invariant: the last activity and the expiry of an application's session are never later than those of its
+//! browser's session. Otherwise it could outlive that session, because a token check reads only the
+//! application's.
 
 use std::time::Duration;
 
@@ -52,8 +53,9 @@ impl BrowserLogin {
     /// Makes `session` the browser's only one. It continues a former session of the same user; that of another user ends.
     /// An impersonation neither continues a session nor is continued. Returns true if it continues one. The caller saves the user.
     ///
-    /// Invariant: an organization gains no power over an earlier login. A restricted login therefore continues only a
-    /// session with the same restriction. Another session remains, and ends with the browser's logout.
+    /// Invariant: a login that is restricted to an organization continues only a session with the same
+    /// restriction. Otherwise the organization would control a guest's earlier, unrestricted session, and
+    /// could end it. That session remains, and ends with the browser's logout.
     pub(super) fn bind(
         self,
         context: &mut ApplyContext<'_, '_>,
@@ -133,7 +135,8 @@ impl NewCookie {
     /// Moves the login of the current session's browser, if there is one, to a new session. That has a cookie only if the
     /// request has presented the former one. Returns the id that the current session has now. The caller saves the user.
     ///
-    /// Invariant: a copy of the former cookie retains nothing. The new id also rejects its requests that are in progress.
+    /// Invariant: the session gets a new id as well as a new cookie. A thief with a copy of the old cookie
+    /// shares the session, so only a new id also rejects their requests that are already in progress.
     pub(crate) fn replace(
         self,
         context: &mut ApplyContext<'_, '_>,
@@ -249,8 +252,9 @@ impl Session {
 
     /// Reads the sessions that end with this one.
     ///
-    /// Invariant: an organization cannot sign a guest out elsewhere. It can end a restricted session, but the
-    /// sessions from an earlier login in that browser continue.
+    /// Invariant: when a restricted session is ended, the sessions from an earlier login in that browser
+    /// continue, unless the user logs out. Otherwise an organization could sign a guest out of unrelated
+    /// applications.
     pub(super) fn dependents(
         &self,
         view: &View<'_>,

@@ -176,7 +176,8 @@ impl Session {
 
     /// True if an end has an event and logout tokens: it precedes the expiry, as that by an idle timeout does.
     ///
-    /// Decision: the expiry of an impersonation is announced too. An application's own session would outlast it.
+    /// Decision: the expiry of an impersonation is announced too. Otherwise the impersonator would stay
+    /// signed in to an application that keeps a session of its own.
     pub fn announces_end(&self, reason: EndReason, now: Timestamp) -> bool {
         reason != EndReason::Expired || now < self.expires || self.is_impersonated()
     }
@@ -233,7 +234,8 @@ pub(super) fn after_reset(
 
 /// Ends every session of `user` but `except` and its browser's, and returns their number. The caller saves the user.
 ///
-/// Invariant: a change of the address that was requested in one of them is not completed afterwards.
+/// Invariant: this also cancels a pending change of the email address. A thief may have requested it in one
+/// of these sessions, and could otherwise still complete it.
 pub(crate) fn end_all(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
@@ -275,9 +277,10 @@ pub(crate) fn end_restricted(
 
 /// Ends the oldest sessions of `user` until `new` is within the limit. The browser's session of `new` remains.
 ///
-/// Invariant: restricted sessions end first, and displace only each other, so that the provider of an organization cannot
-/// sign a guest out elsewhere. Offline sessions end next, and displace only each other, so that an OAuth client cannot
-/// either. The same holds for impersonated sessions. Without another one of its kind, such a session exceeds the limit.
+/// Invariant: a restricted, offline or impersonated session displaces only sessions of its own kind, and
+/// exceeds the limit if there is none. Otherwise an organization's identity provider, an OAuth client or an
+/// impersonator could sign the user out everywhere by opening many sessions. Restricted sessions end first,
+/// then offline ones.
 pub(super) fn make_room(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,

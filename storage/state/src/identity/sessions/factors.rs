@@ -56,8 +56,9 @@ impl ApplyContext<'_, '_> {
     /// Records that the current session has presented a factor, by a step-up or by setting it up. The factor also joins
     /// the login of a browser, so that a request that waits for it continues without another login.
     ///
-    /// Invariant: a copy of the former cookie gains no factor. As at a further login, the session keeps its id and its
-    /// applications, which retain the methods of their own logins.
+    /// Invariant: the cookie is replaced, or a thief with a copy of it would gain the factor too. As at a
+    /// further login, the session keeps its id and its applications, which retain the methods of their own
+    /// logins.
     pub(crate) fn record_factor(
         &mut self,
         factor: Method,

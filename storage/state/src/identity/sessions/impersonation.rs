@@ -1,9 +1,11 @@
 //! Impersonation: a server obtains a link that starts a browser session of a user.
 //!
-//! Invariant: the link and all sessions that derive from it depend on one [`Impersonation`]. The entry that takes the
-//! authority from the acting party ends that record, so nothing returns with the permission or the setting.
+//! Invariant: the link and all its sessions depend on one [`Impersonation`], which ends as soon as the
+//! impersonator loses the permission or the tenant turns the setting off. If each use only checked those,
+//! granting them again would revive the old sessions.
 //!
-//! Decision: it is no login of the user. It has no steps, calls no hook, and leaves no device.
+//! An impersonation is not a login of the user. It asks for no second factor, calls no hook, and adds no
+//! known device.
 
 use std::time::Duration;
 

@@ -222,7 +222,8 @@ pub(crate) fn record_activity(
 impl Session {
     /// Saves the session with the time of its last activity, which also counts for its browser's session.
     ///
-    /// Invariant: an activity does not restore the access to an organization whose timeout has elapsed.
+    /// Invariant: elapsed timeouts are recorded before `last_active` moves. Otherwise a guest's activity
+    /// elsewhere would restore the access to an organization whose idle timeout has already elapsed.
     fn save_activity(
         &mut self,
         context: &mut ApplyContext<'_, '_>,

@@ -13,7 +13,7 @@ use crate::identity::users::User;
 
 /// Hashes of no known secret.
 ///
-/// Invariant: no refresh token of the API belongs to an offline session.
+/// An offline session stores them, so that no refresh token of Janua's own API can match it.
 const NO_TOKEN: TokenHashes =
     TokenHashes { family: SecretHash([0; 32]), secret: SecretHash([0; 32]) };
 

@@ -1,8 +1,9 @@
 //! The end of the sessions and unfinished logins that come from a disabled provider or connection.
 //!
-//! Invariant: the entry that disables a provider stores a [`ProviderEnd`], which rejects all its sessions at once. Their
-//! removal follows in steps. The record remains until that is complete, also if the provider is enabled again.
-//! The credentials of extensions follow the sessions, by the callback `end_provider`.
+//! Invariant: disabling a provider stores a [`ProviderEnd`], which rejects all its sessions at once, because
+//! they can be too many to remove in one log entry. The record remains until all are removed, or enabling the
+//! provider again would revive the rest. The credentials of extensions follow, by the callback
+//! `end_provider`.
 
 use std::time::Duration;
 

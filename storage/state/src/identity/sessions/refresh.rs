@@ -106,7 +106,8 @@ impl Refresh {
 impl View<'_> {
     /// The session that has issued a refresh token, which may be an earlier one.
     ///
-    /// Invariant: a forged token is invalid, and neither changes nor reveals the session that it names.
+    /// Invariant: a token counts only if its family secret matches. Otherwise anybody who knows a session's
+    /// id could forge a token that looks reused and so end the session, or learn whether it has ended.
     pub fn session_of_token(&self, token: &PresentedToken) -> Result<Session, ApplyError> {
         let family = token.hashes.family;
         if let Some(session) = self.get::<Session>((token.user, token.session))?
@@ -159,7 +160,8 @@ impl Session {
 
 /// Reads the session of a refresh token, and ends it if its time is over or its application denies it.
 ///
-/// Invariant: an end is committed before it is reported, so that no longer timeout or wider rule revives the session.
+/// Invariant: the end is committed before it is reported. Otherwise raising the timeout or widening the
+/// access rule would revive a session that its client was told has ended.
 fn live_session(
     context: &mut ApplyContext<'_, '_>,
     token: &PresentedToken,
@@ -178,7 +180,8 @@ fn live_session(
 
 /// The session that a refresh token may log out: with its current token, or with the previous one.
 ///
-/// Invariant: the token of an ended session and an older token reach no other session of the browser.
+/// Invariant: an older token only revokes its own session, as a reuse, and that of an ended session does
+/// nothing. Otherwise anybody who finds an old token could log out the browser and all its applications.
 pub(super) fn session_to_log_out(
     context: &mut ApplyContext<'_, '_>,
     token: &PresentedToken,

@@ -130,8 +130,9 @@ impl Reply for LoginOutcome {
 
 /// Continues a login after its first factor, and after each step. Saves the user.
 ///
-/// Invariant: every login passes here. Its session starts only if no rule refuses it, no step is open, and the hooks
-/// allow it, all in the same log entry.
+/// Invariant: every login method ends here, and the rules, open steps and hooks are checked in the log entry
+/// that starts the session. A method with its own path could skip the second factor, and an earlier check
+/// could miss a suspension in between.
 pub fn start(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,

@@ -1,6 +1,8 @@
 //! A login between its first factor and its session, and the steps that are open.
 //!
-//! Invariant: the temporary token stores no steps. They follow from its proofs and the current records.
+//! Invariant: the temporary token stores what the user has proven, and not the open steps. They are computed
+//! from the current records each time, or a login that began before MFA became required could finish without
+//! it.
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
@@ -191,7 +193,8 @@ impl Login {
 
     /// Computes the open steps.
     ///
-    /// Invariant: a user with any factor never enrols here. A password alone would otherwise replace that factor.
+    /// Invariant: a user who has any factor must present it, and is never offered an enrolment. Otherwise the
+    /// thief of a password could pass by setting up a factor of their own.
     pub fn progress(
         &self,
         view: &View<'_>,
@@ -293,7 +296,8 @@ impl LoginPolicy {
 
     /// True if `login.mfa` or `login.mfaGroupIds` applies to the user, or a reset demands a factor at the next login.
     ///
-    /// Invariant: a group that has vanished from its directory has unknown members, so its rule applies to all users there.
+    /// Invariant: if a group that requires MFA vanishes from its LDAP directory, all users of that directory
+    /// need a second factor. Its members are unknown then, and would otherwise sign in with a password alone.
     pub fn requires_mfa(&self, view: &View<'_>, user: &User) -> Result<bool, StorageError> {
         if user.needs_kept_factor && user.has_factor(view)? {
             return Ok(true);

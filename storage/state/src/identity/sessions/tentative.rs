@@ -1,7 +1,8 @@
 //! The changes that a login brings from a provider or directory: its link, groups, membership and profile.
 //!
-//! Invariant: a login without a session leaves none of them in an existing account. Each step of the login writes them,
-//! evaluates all rules on the result, and rolls them back unless the session starts.
+//! Invariant: they take effect in an existing account only if the session starts. Otherwise an attacker who
+//! lacks the second factor could still add a link, or drop the group that requires MFA. Each step of the
+//! login writes them, evaluates all rules on the result, and rolls them back unless the session starts.
 
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;

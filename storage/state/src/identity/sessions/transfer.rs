@@ -41,9 +41,10 @@ pub enum OrganizationChoice {
     Selected(OrganizationId),
 }
 
-/// The payload of such a code.
+/// The payload of a code that transfers a browser's login to an application.
 ///
-/// Invariant: it contains the login at the time of its issue. A kept code gains nothing by a later login in that browser.
+/// Invariant: it copies the login at the time of its issue. Otherwise a thief could keep a code, and gain the
+/// second factor that the user later presents in that browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionTransfer {
     pub user: UserId,
@@ -99,7 +100,8 @@ impl Command for Transfer {
     const ALLOWS_IMPERSONATION: bool = true;
     type Reply = ();
 
-    /// Invariant: only a browser's session issues codes. An access token therefore never yields a refresh token.
+    /// Invariant: only a browser's session issues codes. Otherwise the thief of a short-lived access token
+    /// could exchange it for a new session with a refresh token.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let session = context.session()?;
         session.as_browser().ok_or(Rejection::InvalidToken)?;

@@ -1,6 +1,7 @@
 //! Connections of organizations to their identity providers.
 //!
-//! Decision: a connection is a provider like any other one (`features/upstream`). Its id is the name of the provider.
+//! A connection reuses the login with a provider (`features/upstream`). Its id serves as the name of the
+//! provider.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId};

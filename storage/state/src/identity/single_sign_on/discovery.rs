@@ -31,7 +31,8 @@ impl Discovery {
 impl View<'_> {
     /// Finds the enabled connection for a normalized email address.
     ///
-    /// Invariant: the result depends only on the domain, so that it reveals no account.
+    /// Invariant: the result depends only on the domain. Anybody can call this, and could otherwise test
+    /// which email addresses have an account.
     pub fn discover(&self, email: &str) -> Result<Option<Discovery>, StorageError> {
         let Some(id) = self.organization_by_address(Some(email))? else { return Ok(None) };
         let Some(organization) = self.get::<Organization<SkippedText>>(id)? else {

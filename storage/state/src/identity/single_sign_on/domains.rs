@@ -1,6 +1,7 @@
 //! Domains of organizations. A TXT record proves that the organization owns the domain.
 //!
-//! Invariant: a verified domain belongs to one organization of a tenant.
+//! Invariant: only one organization of a tenant can verify a domain. That organization manages all accounts
+//! in it, so a second one could sign in as the first one's employees.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,8 @@
 //! Joining by domain: a user with a verified address in a verified domain becomes a member, without an invitation.
 //!
-//! Invariant: every other user gets the same answer as for an organization that does not exist. Anybody can register
-//! any address, and must not learn the name of a customer that way.
+//! Invariant: any other user gets the same response as for an organization that does not exist. Otherwise
+//! anybody could register an unverified address at a company's domain, and learn that the company is a
+//! customer.
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;

@@ -20,8 +20,9 @@ const ACTOR: &str = "sso";
 
 /// The connection that is the provider of an account, if it is one. It must be enabled.
 ///
-/// Invariant: an identity provider verifies addresses of its organization's domains only. The address of another domain
-/// counts as unverified, whatever the provider says.
+/// Invariant: an email address outside the organization's verified domains counts as unverified, whatever the
+/// provider claims. Anybody can connect a provider, and could otherwise claim any address and be linked to
+/// its account.
 pub(crate) fn enabled_connection(
     context: &ApplyContext<'_, '_>,
     account: &mut Account,

@@ -265,7 +265,8 @@ impl Record for RefreshTimer {
         Some(self.due)
     }
 
-    /// Invariant: the timer remains until a result is recorded, so a failed leader loses no refresh.
+    /// Invariant: an expired timer is set again, until a result is recorded. Otherwise a leader that fails
+    /// during the refresh of the metadata would end all scheduled refreshes of the connection.
     fn on_expiry(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let due = context.now.after(RETRY);
         Ok(context.put::<Self>(self.connection, &Self { due, ..self })?)

@@ -1,7 +1,8 @@
 //! Epoch change of the tenants of a restored or recovered shard, and the erasure of a tenant.
 //!
-//! Invariant: such a shard may lack its last changes. Sessions, single-use tokens and signing keys may have ended
-//! since, so none remains valid. The shard serves no request until each of its tenants has a new epoch.
+//! Invariant: such a shard serves no request until each tenant has a new epoch, which ends all sessions,
+//! single-use tokens and signing keys. The shard may lack its last changes, so a session that was revoked
+//! after the backup would otherwise work again.
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
@@ -165,7 +166,8 @@ impl Command for Erase {
     const CLASS: Class = Class::Bulk;
     type Reply = u32;
 
-    /// Invariant: records that grant access are erased first. Their kinds have the lowest numbers.
+    /// Records are erased in the order of their kinds. The tenant's own record, its signing keys, API keys
+    /// and sessions have low numbers, so they go before its users and events.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         if context.tenant == TenantNumber::CLUSTER {
             return Err(Rejection::NotFound.into());

@@ -1,7 +1,8 @@
 //! The sign-out of all users of a tenant, while it serves.
 //!
-//! Invariant: the entry that replaces the signing keys also ends the last session and single-use token. Nothing that
-//! an earlier session has issued between two steps therefore remains.
+//! Invariant: the log entry that replaces the signing keys also ends the last session and single-use token.
+//! Otherwise a thief's remaining session could obtain a token with the new key, or start another session,
+//! between two steps.
 
 use serde::{Deserialize, Serialize};
 

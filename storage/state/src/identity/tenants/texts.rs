@@ -11,7 +11,8 @@ const MAX_LANGUAGES: usize = 30;
 
 /// Replaces the tenant's own texts in a language.
 ///
-/// Decision: the proposer checks keys and placeholders, because they differ between versions of the program.
+/// Decision: the proposer validates keys and placeholders, and `apply` does not. They differ between versions
+/// of the program, so one replica could otherwise accept a text that another rejects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetTexts {
     /// BCP 47 tag.

@@ -39,7 +39,8 @@ impl AccountSource {
     /// Decides if a normalized email address may register in this way, and returns the status of its account.
     /// `is_verified` is true if a provider has verified the email address.
     ///
-    /// Invariant: the result depends on no account. It reveals an invitation only after a proof of the email address.
+    /// Invariant: the result depends on no existing account, and on an invitation only once the email address
+    /// is proven. Otherwise anybody could test who has an account or an invitation by trying to register.
     ///
     /// # Errors
     ///

@@ -1,8 +1,9 @@
 //! Erasure of a user's data. Most of it is removed in the entry that ends the account. The audit log and many
 //! recorded outcomes follow in steps of limited size, on whichever node leads.
 //!
-//! Invariant: an unverified account removes no invitation of its address, and erases no event of one. Anyone can
-//! register an address, and delete the account.
+//! Invariant: deleting an unverified account leaves the invitations to its email address, and their events.
+//! Otherwise a stranger could destroy another person's invitations by registering the address and deleting
+//! the account.
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;

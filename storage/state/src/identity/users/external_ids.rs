@@ -1,6 +1,7 @@
 //! The ids of users in other systems, and the updates of their index.
 //!
-//! Invariant: such an id can be the `sub` of tokens. It has one holder, and differs from the id of every user.
+//! Invariant: an external id has one holder, and never looks like the id of a user. It can be the `sub` of
+//! tokens, so applications would otherwise take two users for the same person.
 
 use std::time::Duration;
 
@@ -42,7 +43,9 @@ impl User {
 
     /// The account's own external id, else that of the tenant's directory.
     ///
-    /// Invariant: no organization chooses it. The tenant's application identifies its customers by this id.
+    /// Invariant: an id from an organization's directory is never shown here. The tenant's application
+    /// identifies its users by this id, so an organization could otherwise impersonate one by choosing the
+    /// same `externalId`.
     pub(crate) fn shown_external_id(&self) -> Option<&str> {
         let of_tenant = self.directory_id.as_ref().filter(|(scope, _)| *scope == Scope::Tenant);
         self.external_id.as_deref().or(of_tenant.map(|(_, id)| id.as_str()))
@@ -73,7 +76,8 @@ impl User {
 
     /// Changes the id that a directory has for the user. The caller saves the user.
     ///
-    /// Decision: SCIM allows duplicates. The id of the tenant's directory therefore enters the index only if it is free.
+    /// Decision: a duplicate id is stored but not indexed. SCIM allows duplicates, so the request must not
+    /// fail, but only one user can have the id as `sub`.
     pub fn set_directory_id(
         &mut self,
         context: &mut ApplyContext<'_, '_>,

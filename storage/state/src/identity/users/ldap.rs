@@ -1,7 +1,8 @@
 //! Accounts of an LDAP directory. The extension `ldap` links them, and verifies their passwords.
 //!
-//! Invariant: such an account signs in only by bind or passkey. `User::set_password`, the first proof of an email address,
-//! the link to a provider and `sessions::start` reject everything else, whatever the route.
+//! Invariant: such an account signs in only by bind or passkey. Otherwise an employee could add a local
+//! password or a provider, and keep access after the directory has disabled them. `User::set_password`, the
+//! first proof of an email address, the link to a provider and `sessions::start` enforce this for all routes.
 
 use janua_base::error::StorageError;
 

@@ -36,8 +36,9 @@ pub enum List {
     All(Order),
     /// The users of a directory. A position is a time, and then the user's id.
     ///
-    /// Invariant: each user has an entry at the `meta.lastModified` of their resource, and none at a later time. The
-    /// entry at the creation of the account may remain beside it.
+    /// Invariant: each user has an entry at the `meta.lastModified` of their resource, and none at a later
+    /// time. A SCIM filter for recent changes reads this list, and would otherwise miss users. The entry at
+    /// the creation of the account may remain beside it.
     Modified(Scope),
 }
 

@@ -200,7 +200,9 @@ pub(crate) fn change_email(
             && context.view().login_policy()?.usernames.email_optional => {}
         None => return Err(Rejection::EmailRequired.into()),
     }
-    // Invariant: the proof of another address activates nothing that was meant for the owner of the old one.
+    // Invariant: an unverified account leaves its groups with its address. Otherwise a stranger could
+    // register an employee's address, be added to groups, and activate them by verifying an address of their
+    // own.
     if !user.has_effective_groups() && !context.principal.is_server() {
         email_verification::require_no_waiting_directory(context, user)?;
         let defaults = context.view().login_policy()?.default_groups();

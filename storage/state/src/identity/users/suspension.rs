@@ -1,6 +1,7 @@
 //! Suspension and approval of accounts.
 //!
-//! Invariant: a suspension belongs to its author. A directory ends only its own; a server ends all.
+//! Invariant: a directory lifts only its own suspension, while the backend lifts all. Otherwise the next
+//! synchronization would reactivate a user whom the backend has banned.
 
 use super::{REACTIVATED, SUSPENDED, Status, SuspendedBy, UPDATED, User};
 use crate::frame::command::ApplyError;
@@ -13,7 +14,8 @@ use crate::identity::{device_tokens, proofs};
 
 /// Suspends an account. The caller saves the user.
 ///
-/// Invariant: a suspended user has no live session, so that no session checks the status.
+/// Invariant: a suspension ends all sessions. The check of a session does not read the user's status, so one
+/// that remained would keep working.
 pub fn suspend(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,

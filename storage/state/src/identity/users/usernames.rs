@@ -1,6 +1,7 @@
 //! Usernames: the updates of their index, and the rules for a name that a person chooses.
 //!
-//! Invariant: applications use a username as a key. Only a server gives an account a name that another one has had.
+//! Invariant: only the backend can give an account a username that another one has had. Applications use the
+//! name as a key, so a stranger who took a released name would inherit the data of its former holder.
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
@@ -26,8 +27,9 @@ pub(super) fn hold(
 impl View<'_> {
     /// The user who signs in with a normalized email address or username.
     ///
-    /// Invariant: the username of a hidden registration is unknown until the address is verified. Their common lockout
-    /// would reveal that the address had no account.
+    /// Invariant: if registrations hide existing accounts, a new username is unknown until the email address
+    /// is verified. Both share one lockout. An attacker could otherwise register an address with a username,
+    /// lock the username, and see from the locked address that it had no account before.
     pub fn user_by_login_name(&self, name: &str) -> Result<Option<User>, StorageError> {
         if name.contains('@') {
             return self.user_by_email(name);

@@ -20,8 +20,8 @@ const LAST_REMINDER: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// The next reminder of a connection.
 ///
-/// Invariant: the expiry of this record writes event and mails, and moves or removes the record in the same entry. Each
-/// reminder therefore occurs once, without a request.
+/// Invariant: one log entry writes the event and the mails, and moves or removes this record. Otherwise a
+/// change of the leader in between could repeat a reminder, or lose it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CertificateReminder {
     connection: ConnectionId,

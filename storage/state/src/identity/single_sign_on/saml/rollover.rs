@@ -67,7 +67,9 @@ impl Command for RecordRefresh {
     const CLASS: Class = Class::Login;
     type Reply = ();
 
-    /// Invariant: only a principal with authority changes the issuer. A document with another entity id is a failure.
+    /// Invariant: a refresh never changes the entity id; a document with another one counts as a failure.
+    /// Otherwise the server of the metadata URL could switch the connection to another issuer without an
+    /// owner's approval.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Some(mut connection) = context.view().connection(self.connection)? else {
             return Ok(());
