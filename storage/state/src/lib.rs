@@ -8,6 +8,7 @@ pub mod frame;
 pub mod identity;
 pub mod space;
 
-// Decision: debug builds contain this module. With a feature, the tests could not reuse the program's build.
+// Decision: all debug builds contain this module. With a Cargo feature instead, the tests would need a second
+// build of the crate, and could not reuse that of the program.
 #[cfg(any(test, debug_assertions))]
 pub mod testing;

@@ -1,6 +1,7 @@
 //! Notices to users whose login methods have changed.
 //!
-//! Invariant: the notices follow from the events of a command, so no route to a change omits them.
+//! Invariant: the notices are derived from the events of a command, and no command sends them itself.
+//! Otherwise one endpoint could forget the mail, and a thief could add a passkey there unnoticed.
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;

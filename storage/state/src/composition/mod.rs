@@ -21,8 +21,8 @@ use crate::space;
 
 /// The capabilities of the core.
 ///
-/// Invariant: callbacks run in this order, and then in that of the extensions. The order is part of `apply`.
-/// After a release, it never changes.
+/// Invariant: callbacks run in this order, and then in that of the extensions. The order never changes after
+/// a release, because nodes of two versions would then write different results for the same log entry.
 pub(crate) static CORE: &[&Capability] = &[
     &api_keys::CAPABILITY,
     &audit::CAPABILITY,

@@ -1,6 +1,7 @@
 //! The keys that the settings of a tenant have gained after the oldest supported data version.
 //!
-//! Invariant: settings with such a key need its data version, as a tagged field does. An older node rejects unknown keys.
+//! Invariant: such a key can be stored only after the cluster has agreed on its data version, as for a tagged
+//! field. An older node rejects unknown keys, so it could not read the tenant's settings during an upgrade.
 
 use std::cell::LazyCell;
 

@@ -67,7 +67,8 @@ impl Role {
 
 /// A role in a tenant, or the role `operator`.
 ///
-/// Invariant: a grant ends with its tenant. A later tenant with the same id has another number.
+/// Invariant: a grant names its tenant by number, and not only by id. An id can be reused after a deletion,
+/// and the administrators of the old tenant would otherwise have their roles in the new one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grant {
     pub role: Role,

@@ -1,6 +1,8 @@
 //! Registered credentials: bearer tokens of an extension that act in one organization, in the name of their author.
 //!
-//! Invariant: only an owner or the backend issues one. Its holder acts for the owners, and is no server.
+//! Invariant: only an owner or the backend issues one, because its holder passes the checks for owners.
+//! Otherwise a member could gain an owner's rights by issuing a SCIM token. The holder never counts as the
+//! backend.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};

@@ -1,8 +1,10 @@
 //! The set of a tenant's secrets that were replaced or revoked.
 //!
-//! Invariant: an ended secret may have leaked, so no API key or configuration document brings it back.
+//! Invariant: no API key or configuration document can use such a secret again. It may have been revoked
+//! after a leak, and applying an old document would otherwise make it valid again.
 //!
-//! Decision: the set omits the secrets of other servers, such as a provider's. Only that server can end one.
+//! Decision: the set omits secrets that other servers have issued, such as the client secret at a provider.
+//! Only that server can revoke one, so rejecting it here would not stop a thief.
 
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::error::StorageError;

@@ -1,9 +1,11 @@
 //! Index of the records that expire, ordered by time; one per shard. Records that do not expire cost nothing.
 //!
-//! Invariant: until its removal starts, a record has an entry for its expiry or an earlier time. A record whose expiry
-//! moves to a later time keeps its entry; when the entry is due, it is replaced.
+//! Invariant: an expiring record has an entry at or before its expiry, or it would be removed late or never.
+//! An extended record keeps its early entry, which is replaced when it is due. Extending a session thus costs
+//! no write to the index.
 //!
-//! Decision: an unfinished removal, such as that of old events, takes turns with the other due entries. Both can take hours, and neither may wait for the other.
+//! Decision: a removal in many steps, such as that of old events, takes turns with the other due entries.
+//! Either can take hours, and would otherwise block the other for that long.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -195,7 +197,8 @@ fn next_turn(
 
 /// Mark of a tenant whose erasure has started. It belongs to the shard's own records.
 ///
-/// Decision: the mark outlasts the erasure, because a late command would write new records.
+/// Decision: the mark remains after the erasure. Otherwise a command that arrives late would write new
+/// records for the deleted tenant.
 ///
 /// Invariant: only `Erase` changes such a tenant. Any other rule could take the missing records for damage, and stop
 /// the shard.

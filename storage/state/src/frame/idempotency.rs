@@ -1,10 +1,11 @@
 //! Outcomes of requests that may be repeated. The outcome is written in the entry of the command. A
 //! repeated request therefore changes nothing, even after a failure.
 //!
-//! Invariant: a record is valid as long as it exists, regardless of the time. If the clock jumps
-//! between two attempts, the command must not run twice.
+//! Invariant: a recorded outcome counts until it is removed, even after its expiry. Otherwise a jump of the
+//! clock between two attempts would make the command run twice.
 //!
-//! Invariant: no recorded outcome contains data of a user whose account was deleted.
+//! Invariant: the deletion of an account also erases the recorded outcomes with its data. A stored reply can
+//! contain the profile, which a repeated request would otherwise still return.
 
 use std::time::Duration;
 

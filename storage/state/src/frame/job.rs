@@ -3,8 +3,9 @@
 //! A job is a cursor. Each step does as much as [`ApplyContext::has_room`] allows, and stores the cursor until the job is
 //! done. The leader of the shard proposes the steps; a request may run those of its own job before it responds.
 //!
-//! Invariant: a stored job of a writable tenant has an entry in the queue of its shard. After a step it moves behind the other jobs, because
-//! it can take hours.
+//! Invariant: each stored job of a writable tenant has an entry in the queue of its shard, or no leader would
+//! continue it. After a step it moves to the end of the queue, so that a job of several hours blocks no other
+//! one.
 
 use janua_base::codec;
 use janua_base::error::StorageError;

@@ -156,7 +156,8 @@ impl OneTimeToken {
 
     /// Marks the token as used.
     ///
-    /// Invariant: every entry that acts on a token uses it up.
+    /// Invariant: a command that acts on a token calls this in the same log entry. Otherwise two parallel
+    /// requests could both redeem one link.
     pub fn consume(
         mut self,
         context: &mut ApplyContext<'_, '_>,

@@ -20,7 +20,9 @@ const LONG_KIND: u8 = u8::MAX;
 
 /// The limit of the records of one type. A name of a rate limit is a key of `[limits]` in `cluster.toml`.
 ///
-/// Invariant: nobody but a server adds records without a limit. `testing/bound_checks.rs` checks the declarations.
+/// Invariant: each record type declares what limits its number, and only the backend may add records without
+/// a limit. Otherwise one forgotten limit would let any user fill the disk. `testing/bound_checks.rs` checks
+/// the declarations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bound {
     /// Only servers add records.
@@ -117,8 +119,9 @@ pub trait Record: Serialize + DeserializeOwned {
 
     /// Encodes the record.
     ///
-    /// Invariant: nodes of two program versions write the same bytes for the same entry. A record that fits
-    /// its previous version is therefore encoded as that version.
+    /// Invariant: a record that fits its previous version is encoded as that version. During a rolling
+    /// upgrade, old and new nodes would otherwise write different bytes for the same log entry, and their
+    /// replicas would diverge.
     fn encode(&self) -> Result<Vec<u8>, StorageError> {
         codec::encode_version(Self::VERSION, self)
     }

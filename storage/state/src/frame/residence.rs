@@ -1,6 +1,7 @@
 //! The residence of a tenant in a shard. A tenant that has never moved has no record, and is active.
 //!
-//! Invariant: at most one shard serves a tenant. Its copy has the highest generation.
+//! Invariant: at most one shard serves a tenant, and its copy has the highest generation. If two did, a
+//! session that is revoked in one would stay valid in the other.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};

@@ -53,8 +53,9 @@ impl ApplyContext<'_, '_> {
 
     /// Lets the command read beyond [`MAX_READ_BYTES`].
     ///
-    /// Invariant: nobody prevents a removal, or the return of an account to its owner, by attaching large records to the
-    /// account. The number of a user's sessions and organizations limits this work.
+    /// Invariant: a removal or a reset of an account never fails at the read limit. Otherwise an attacker
+    /// could prevent it by attaching large records to the account. The limits on a user's sessions and
+    /// organizations still bound this work.
     pub fn lift_read_limit(&mut self) {
         self.transaction.max_read_bytes = usize::MAX;
     }

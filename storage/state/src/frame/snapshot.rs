@@ -1,7 +1,8 @@
 //! Snapshots: the resource of an event, as its `GET` returns it at the end of the command.
 //!
-//! Decision: the chain does not cover snapshots, and the audit log does not show them. Their erasure therefore needs no
-//! digests, and exports contain no profiles.
+//! Decision: the hash chain of the audit log does not cover snapshots, and the log does not show them. A
+//! deleted user's snapshots can therefore be erased without breaking the chain, and audit exports contain no
+//! profiles.
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -71,7 +72,8 @@ impl Snapshot {
 
     /// Adds a field if it has a value.
     ///
-    /// Invariant: a field of a later data version is absent while it is empty. Old and new nodes then store the same event.
+    /// Invariant: a field that a later data version has added is omitted while it is empty. If new nodes
+    /// wrote `null` during a rolling upgrade, they would store a different event than old ones.
     pub fn with_optional(self, name: &str, value: Option<impl Serialize>) -> Self {
         if value.is_some() { self.with(name, value) } else { self }
     }

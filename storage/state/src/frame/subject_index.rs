@@ -1,8 +1,8 @@
 //! Index of tokens and messages by the person to whom they belong. Their keys are digests or ids,
 //! so that no other key leads from a person to them.
 //!
-//! Invariant: every token and message for a person has an entry, which is written in the same
-//! batch.
+//! Invariant: each token and message for a person is indexed in the batch that writes it. A password change
+//! or an erasure finds them only here, so a reset link without an entry would stay valid.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -47,9 +47,10 @@ impl Record for SubjectEntry {
     }
 }
 
-/// Revoked records of a subject that did not fit into their entry.
+/// Revoked records of a subject whose removal did not fit into the log entry that revoked them.
 ///
-/// Invariant: a listed token cannot be used.
+/// Invariant: a listed token is rejected although its record still exists (see `is_revoked`). Otherwise a
+/// revoked link would work until this job reaches it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PendingRemoval {
     subject: [u8; 17],

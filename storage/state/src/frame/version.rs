@@ -1,8 +1,10 @@
 //! The data version whose rules a shard applies. Each log entry carries the version on which the cluster had agreed.
 //!
-//! Invariant: the version never decreases along a log, although a new leader may receive an agreement late.
+//! Invariant: a shard's version never decreases, even if a new leader has not seen the latest agreement and
+//! proposes an older one. Otherwise old rules would run on records that the new rules have written.
 //!
-//! Decision: the version is a record. Dry runs and checks outside of the log then use the same rules as `apply`.
+//! Decision: the version is stored as a record, and not only in the log entry. Dry runs and checks outside of
+//! the log have no entry, and could otherwise use other rules than `apply`.
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
@@ -44,7 +46,8 @@ impl ApplyContext<'_, '_> {
     }
 }
 
-/// Invariant: this read does not count for the limit of a command, because an older program may not make it.
+/// Invariant: this read does not count toward the read limit of a command. An older program may not make it,
+/// so two nodes could otherwise disagree on whether the command exceeds the limit.
 fn load(transaction: &Transaction<'_>) -> Result<u16, StorageError> {
     let Some(value) = transaction.previous(&key())? else { return Ok(OLDEST) };
     Ok(record::decode::<ShardVersion>(&value)?.0)

@@ -1,6 +1,7 @@
 //! The layer of space: the quotas of tenants and organizations, and the commands that each state of space accepts.
 //!
-//! Invariant: `apply` computes the use of a quota from the writes of each command, so no command counts anything itself.
+//! Invariant: `apply` computes the use of a quota from the records that each command writes. If commands
+//! counted for themselves, one that forgot it would store data beyond the quota.
 
 pub mod organizations;
 mod usage;
@@ -87,7 +88,8 @@ impl ApplyContext<'_, '_> {
 
     /// Rejects work of a class if the disk or the quota of the tenant does not accept it.
     ///
-    /// Invariant: a quota refuses no login and no removal, so no stranger can lock the users out by filling it.
+    /// Invariant: a quota rejects no login and no removal. Otherwise a stranger could fill it to lock all
+    /// users out, and nobody could delete anything to free space.
     pub fn require_space(&self, class: Class) -> Result<(), Rejection> {
         if !self.is_accepted(self.disk, class) {
             return Err(Rejection::InsufficientStorage);

@@ -203,7 +203,8 @@ fn run(
 
 /// Rejects a change in one of these organizations, and any command by which somebody joins one.
 ///
-/// Invariant: a full organization blocks nothing that its members do with their own accounts, such as a login or a new name.
+/// Invariant: a full organization blocks nothing that its members do with their own accounts, such as a login
+/// or a new name. Otherwise an owner could lock a guest out of the tenant by filling the quota.
 fn require_organization_quotas(
     context: &ApplyContext<'_, '_>,
     class: Class,

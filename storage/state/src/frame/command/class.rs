@@ -7,13 +7,15 @@ named_enum! {
     Class {
         /// A step to a session, also for a forgotten password, or a refresh. The cluster's records of activity have this class too.
         ///
-        /// Invariant: no quota refuses a login, so no other request has this class, however urgent it is.
+        /// Invariant: only these commands have this class, however urgent another one is. No quota rejects a
+        /// login, so any other request in this class could store data beyond the quota.
         Login = "login",
         /// The end of a session or of a token.
         Logout = "logout",
         /// Any other command that only deletes, revokes, suspends or resets.
         ///
-        /// Invariant: no budget refuses a logout or a removal, so no stranger can repeat one at will with a lasting effect.
+        /// Invariant: a stranger must not be able to repeat a logout or a removal so that it stores data each
+        /// time. No write budget limits these classes, so such a command could fill the disk.
         Removal = "removal",
         /// An ordinary change, also a demotion or a stricter rule.
         Change = "change",

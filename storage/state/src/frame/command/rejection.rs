@@ -48,7 +48,8 @@ pub enum Rejection {
     IdempotencyConflict,
     /// The state has changed since the proposer read it. The proposer reads it again and retries.
     ///
-    /// Invariant: only a retry matches it. Many rules return it, so it does not identify a cause.
+    /// Invariant: code matches this variant only to retry. Many rules return it, so a caller that translated
+    /// it into a specific error, such as "name taken", would often report the wrong cause.
     Stale,
     /// The record exists already.
     AlreadyExists,

@@ -38,7 +38,8 @@ pub struct FailedAttempt {
 impl Message {
     /// The organization, if this mail is a failed invitation.
     ///
-    /// Invariant: an organization reads of no other failed mail, which may name the address of a hidden member.
+    /// Invariant: an organization is told only of failed invitations, whose address it has entered itself.
+    /// Another mail could reveal the present email address of a member whose account is hidden from it.
     pub(crate) fn inviting_organization(&self) -> Option<OrganizationId> {
         let Party::Organization(id) = self.payer else { return None };
         (self.failed_attempt.as_ref()?.kind == "invitation").then_some(id)

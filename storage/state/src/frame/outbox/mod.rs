@@ -3,8 +3,9 @@
 //!
 //! Without a mail server, a mail is stored for a while so that the operator can read it.
 //!
-//! Invariant: a message counts for the party whose request has caused it, and waits behind urgent mails. A command that
-//! declares nothing therefore cannot delay a password reset, or let a user send without a limit.
+//! Invariant: by default, a message counts toward the limit of the party whose request has caused it, and
+//! waits behind urgent mails. Otherwise a new command that declares nothing could let a user send unlimited
+//! mail, and delay everybody's password resets.
 
 mod failure;
 mod own_delivery;
