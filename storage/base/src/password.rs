@@ -15,8 +15,9 @@ pub struct Password {
     pub changed: Timestamp,
     /// True if logins reject the password until the address is verified.
     ///
-    /// Decision: where accounts are hidden, registration sets such a password. An accepted one
-    /// would reveal that the address had no account before.
+    /// Decision: registration sets this if the tenant hides which accounts exist. Otherwise an attacker could
+    /// register an address and try the new password: a successful login would reveal that it had no account
+    /// before.
     pub awaits_verification: bool,
 }
 

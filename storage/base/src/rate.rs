@@ -1,6 +1,7 @@
 //! The rate of a limit (`10/min`, `1000/hour`, or `0` for no limit), and the counter that every limit and budget uses.
 //!
-//! Decision: the algorithm (GCRA) is our own, because `apply` stores counters and must not read a clock.
+//! Decision: the algorithm (GCRA) is implemented here, and takes the time as an argument. `apply` stores
+//! counters in the records, and replicas would diverge if each read its own clock.
 
 use std::fmt;
 use std::str::FromStr;

@@ -112,7 +112,10 @@ impl<'a> Transaction<'a> {
         if total > self.max_read_bytes { Err(StorageError::ReadLimit) } else { Ok(()) }
     }
 
-    /// Invariant: each loop that follows references ends, also if damaged records form a cycle.
+    /// Counts a read, and fails beyond `MAX_LOOKUPS`.
+    ///
+    /// Invariant: a command reads a bounded number of records. Otherwise damaged records that refer to each
+    /// other in a cycle would make `apply` loop forever, on every replica.
     fn count_lookup(&self) -> Result<(), StorageError> {
         let lookups = self.lookups.load(Ordering::Relaxed);
         if lookups == MAX_LOOKUPS {

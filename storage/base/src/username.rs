@@ -14,7 +14,8 @@ const MAX_CHOSEN_LENGTH: usize = 64;
 
 /// A username in its canonical form: NFKC, lower case, and single spaces between words.
 ///
-/// Invariant: it contains no `@`, so it differs from every email address.
+/// Invariant: it contains no `@`. A login accepts a username or an email address, so a user could otherwise
+/// choose another person's address as their name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Username(String);
 

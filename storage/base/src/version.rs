@@ -4,8 +4,9 @@
 //! Nodes of two versions work together while a cluster is upgraded, node by node. New formats are
 //! not written before every node supports them (`storage/src/membership/version_agreement.rs`).
 //!
-//! Invariant: a command is proposed only once the cluster has agreed on the version that introduced
-//! it. The agreed version is a record, and never decreases.
+//! Invariant: a command is proposed only once the cluster has agreed on the version that introduced it.
+//! Otherwise a node that is not upgraded yet could not apply the entry, and its replica would stop. The
+//! agreed version is a record, and never decreases.
 
 use std::cell::Cell;
 

@@ -9,6 +9,8 @@
 //! its content, sorted by [`Tag`]. The list omits fields with their default, and an empty list is absent.
 //!
 //! Invariant: while its new fields have their defaults, a value has the same bytes in every release.
+//! Otherwise old and new nodes would write different records for the same log entry during an upgrade, and
+//! their digests would differ.
 //!
 //! Decision: the list belongs to the whole value, and not to each struct. Any struct or variant
 //! can therefore gain a field, without a placeholder that was reserved before its release.

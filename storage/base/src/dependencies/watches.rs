@@ -1,7 +1,8 @@
 //! Watches of the keys of one ordered map. A write marks the watches of its keys, and no others.
 //!
-//! Invariant: a reader adds its watch before it reads. A writer marks the watches before its values are visible, and
-//! holds the lock until they are. So no reader sees a new value while a watch of the old one is unmarked.
+//! Invariant: a reader adds its watch before it reads. A writer marks the watches before its values are
+//! visible, and holds the lock until they are. Otherwise a cached result, such as a valid session, could
+//! still look current after another reader has seen its revocation.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};

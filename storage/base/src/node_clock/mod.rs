@@ -5,8 +5,8 @@
 //! agree with it. A single node accepts it after ten minutes. Changes under a wrong time cannot be
 //! undone: sessions expire, and accounts stay locked.
 //!
-//! Invariant: the time of a node never goes back once it is confirmed. If it is ahead, it runs at
-//! half speed.
+//! Invariant: once a quorum has confirmed the time of a node, it never goes back, because expired tokens
+//! would become valid again. A time that is ahead runs at half speed until it is right.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -161,7 +161,9 @@ impl NodeClock {
     /// Confirms the time for one shard, if a majority of its voters has reached it. `others` are the voters beside
     /// this node.
     ///
-    /// Decision: the other nodes first have some time to connect. A majority of all nodes can still correct the time.
+    /// Decision: nothing is confirmed during the first `FRESH` milliseconds, so that the other nodes can
+    /// connect. A confirmed time never jumps back, so a majority of all nodes must first get the chance to
+    /// correct it.
     pub fn confirm_for_shard(&self, others: &BTreeSet<u64>) -> bool {
         let (system, uptime) = self.read();
         let mut state = self.state.lock();

@@ -1,6 +1,7 @@
 //! The one way to start tasks and threads. Clippy bans the others.
 //!
-//! Invariant: the panic of a task is logged, counted, and named in the status of the cluster. The owner of a
+//! Invariant: the panic of a task is logged, counted, and named in the status of the cluster. With a plain
+//! `tokio::spawn`, a background job could die unnoticed on a node that still looks healthy. The owner of a
 //! task also receives its end, and decides how the work continues:
 //!
 //! | the owner | method |
