@@ -1,9 +1,10 @@
 //! Shards that cannot apply an entry: the logic has failed, or it hangs.
 //!
-//! Decision: the node starts and stays ready. The entry has the same effect on each replica, so a load balancer would
-//! otherwise lose all nodes, and with them the other shards.
+//! Decision: the node still starts and stays ready. The entry fails on every replica, so a load balancer
+//! would otherwise remove all nodes, and the healthy shards would be unreachable too.
 //!
-//! Decision: time alone stops no shard, because the cause may be a slow disk. The shard continues if the entry ends.
+//! Decision: an entry that takes too long is reported, but does not stop its shard for good, because the
+//! cause may be a slow disk. The shard continues when the entry finishes.
 
 use std::time::Duration;
 

@@ -4,8 +4,9 @@
 //! A serving leader reports its applied position in each pong. The lag of a replica is the age of the
 //! newest report whose position it has applied.
 //!
-//! Decision: the lag is a time. A number of entries grows with the load and with the round trip, and
-//! entries differ in size. The replica measures it, so that it outlasts a change of the leader.
+//! Decision: the lag is a time, and not a number of entries. That number grows with the load and the round
+//! trip, so a healthy replica of a busy shard would count as behind. The replica measures the lag itself, so
+//! that a change of the leader does not reset it.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -124,8 +125,9 @@ impl Shard {
 
     /// Reports a replica that has fallen behind.
     ///
-    /// Decision: a replica that is still moving here is no problem. The removal of one node would
-    /// otherwise make all others unready. So would a shard without a leader, or one that has just got a leader again.
+    /// Decision: a replica that is still being copied to this node is not reported. Otherwise removing one
+    /// node would make all others unready while they take over its shards. For the same reason, a shard is
+    /// not reported while it has no leader, or just after it has elected one.
     pub(super) fn lag_problem(&self) -> Option<String> {
         let is_behind = !self.has_caught_up() && self.is_served() && !self.is_disputed() && {
             let catch_up = self.catch_up.lock();

@@ -1,6 +1,7 @@
 //! Compression of blocks and snapshots, in standard LZ4 frames.
 //!
-//! Invariant: compression is below the digest. Records, their hashes and their quotas are the same with and without it.
+//! Invariant: digests and quotas are computed from the uncompressed records. Replicas may compress the same
+//! records differently, and would otherwise appear to have diverged.
 //!
 //! Decision: a frame has no checksum of its own. Its container has one, which is verified before the frame is decoded.
 

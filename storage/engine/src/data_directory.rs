@@ -28,8 +28,9 @@ const SHARDS: &str = "shards ";
 
 /// Data directory that this process has locked, before its number of shards is known.
 ///
-/// Invariant: a process writes only into a data directory that it has locked, and that was empty or
-/// a Janua directory.
+/// Invariant: a process writes only into a data directory that it has locked, and that was empty or a Janua
+/// directory. Otherwise two processes could corrupt one log, or a mistyped path could damage the files of
+/// another program.
 pub struct Claim {
     dir: PathBuf,
     /// Released when dropped.

@@ -6,12 +6,15 @@
 //! 3. The best one receives two entries in that term: it is the only voter, and a payload of the caller. It then
 //!    elects itself.
 //!
-//! Invariant: the remaining nodes no longer connect with the lost ones. The caller ensures that first.
+//! Invariant: the caller first ensures that the remaining nodes no longer connect with the lost ones. A lost
+//! node that returns still has the old membership, and could form a second quorum with them.
 //!
-//! Invariant: a group gets at most one forced voter. A later attempt either finds it, or has a higher term in which
-//! the entries of the earlier attempt are rejected. So an attempt may be interrupted, repeated, or run twice at once.
+//! Invariant: a group gets at most one forced voter, because two would each lead alone (split brain). A later
+//! attempt either finds that voter, or has a higher term in which the entries of the earlier attempt are
+//! rejected. So an attempt may be interrupted, repeated, or run twice at once.
 //!
-//! Decision: the steps are ordinary requests to Raft, from a leader that is no node. No replica has to stop.
+//! Decision: OpenRaft cannot force a membership, so the steps are ordinary Raft requests, under a leader id
+//! that belongs to no node. Unlike a rewrite of the log files, this needs no replica to stop.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

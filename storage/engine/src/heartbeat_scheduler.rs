@@ -3,10 +3,13 @@
 //! a leader is lost. openraft's own ticks are off: they would wake every shard a hundred times a
 //! second.
 //!
-//! Invariant: the scheduler never shortens a lease. After its end, the first candidate in order
-//! starts an election at once if the leader's connection is down. A leader that is connected may only be
-//! busy, so the candidates wait longer, for a random time. The pauses between candidates grow with
-//! the round trip, so that the requests of one arrive before the next one starts.
+//! Invariant: no election starts before the leader's lease has ended. Otherwise the old leader could answer
+//! reads while a new one already accepts writes.
+//!
+//! After the lease, the first candidate in order starts an election at once if the leader's connection is
+//! down. A leader that is connected may only be busy, so the candidates wait longer, for a random time. The
+//! pauses between candidates grow with the round trip, so that the requests of one arrive before the next one
+//! starts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,14 +1,16 @@
 //! Leader lease, which allows a leader to answer reads without a request to the others.
 //!
-//! Invariant: the clock is read after the request arrived. Only the leader of the current term
-//! answers a read, once that term's first entry was applied. With it, everything that earlier terms
-//! acknowledged was applied.
+//! Invariant: the lease is checked with a clock reading from after the request's arrival. With an older one,
+//! a leader that was paused could answer after it has been replaced. A new leader also waits until it has
+//! applied the first entry of its term, because it may lack acknowledged writes until then.
 //!
-//! Invariant: the lease ends before any other node can be elected. It holds only while a quorum of
-//! each present voter set has an open promise (`promise`), acknowledged in this term. The leader
-//! counts the duration of the acknowledged request itself, from before its sending; the follower
-//! counts it from its arrival. Any election needs the vote of one node of that quorum, which
-//! `Shard::release_vote` withholds. So the duration may change with each request.
+//! Invariant: the lease ends before any other node can be elected. Otherwise the old leader could accept a
+//! session that the new one has already revoked.
+//!
+//! The lease holds only while a quorum of each voter set has an open promise (`promise`), acknowledged in
+//! this term. The leader counts a promise from before it sent the request, and the follower from its arrival,
+//! so it ends first for the leader. Any election needs the vote of one node of that quorum, which
+//! `Shard::release_vote` withholds. This also holds if the duration changes with each request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -32,8 +34,9 @@ const LOCAL_ROUND_TRIP: Duration = Duration::from_millis(10);
 /// Returns the promise that keeps a lease without gaps. A heartbeat follows the answer to the
 /// previous one, so the lease must last for two round trips; the rest is for delays.
 ///
-/// Decision: on a local network an idle shard keeps its quick failover and loses its lease, because
-/// a confirmation is cheap there.
+/// Decision: on a local network, the promise stays short even if the shard is idle and sends fewer
+/// heartbeats. A longer one would delay each failover. The lease then lapses, but confirming the next read
+/// with a quorum is cheap there.
 pub fn promise_for(round_trip: Duration, idle_allowance: Duration) -> Duration {
     let Some(excess) = round_trip.checked_sub(LOCAL_ROUND_TRIP) else { return MIN_PROMISE };
     (MIN_PROMISE + excess * 4 + idle_allowance * 3 / 2).min(MAX_PROMISE)
@@ -81,8 +84,9 @@ struct Acknowledgement {
 impl Lease {
     /// Records that a follower has accepted a request with this promise.
     ///
-    /// Decision: the leader uses three quarters of it. The rest is far more than clocks can drift
-    /// apart meanwhile.
+    /// Decision: the leader relies on only three quarters of the promise. If its clock ran slower than the
+    /// follower's, the lease would otherwise outlast the promise. A quarter is far more than clocks drift in
+    /// that time.
     pub fn record(&self, term: u64, follower: u64, sent: TokioInstant, promise: Duration) {
         let mut state = self.state.write();
         state.advance_to(term);

@@ -2,7 +2,8 @@
 //! with group commit (`log`). Their materialized state is in sled (`tree`), with snapshots beside
 //! it (`snapshot`). Entries and replies are bytes: only the `Logic` of the caller decodes them.
 //!
-//! Invariant: log and snapshots are the source of truth; the tree can always be reloaded from them.
+//! Invariant: log and snapshots are the source of truth, and the tree can always be rebuilt from them. sled
+//! may lose its latest writes in a crash or be damaged, so data that only the tree had would be lost.
 
 mod applied;
 mod apply_failure;

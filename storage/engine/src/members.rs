@@ -186,7 +186,9 @@ impl Shard {
     /// Transfers leadership to another voter, if it quickly receives all present entries. Returns once it leads.
     /// The wait is limited to the time in which the others elect a leader in any case.
     ///
-    /// Invariant: this node gives up its lease before the other one may start an election.
+    /// Invariant: this node gives up its lease before the other one may start an election. That election does
+    /// not wait for the lease to end, so this node could otherwise answer reads that lack the new leader's
+    /// writes.
     pub async fn transfer_leadership(&self, to: u64) -> Result<(), Unavailable> {
         let running = self.require_running()?;
         let exchange = self.exchange_time();

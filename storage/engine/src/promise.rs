@@ -1,9 +1,9 @@
 //! Promises of a follower, on which the leader's lease rests. Each append request names a duration.
 //! By accepting the request, the follower promises to help elect no other leader for that time.
 //!
-//! Invariant: an acknowledged promise is kept, whatever later requests or measurements contain.
-//! Its end only moves later. The log has an upper limit of the remaining time before the
-//! acknowledgement leaves, and a new process starts with a promise of that length.
+//! Invariant: an acknowledged promise is never shortened, not even by a restart. Otherwise this node could
+//! help elect a new leader while the old one still answers reads. An upper limit of the remaining time is
+//! therefore stored before the acknowledgement, and a new process starts with a promise of that length.
 
 use std::io;
 use std::sync::Arc;

@@ -3,8 +3,6 @@
 //! Decision: each batch costs a sync of the log, messages to the followers and several thread
 //! switches. A batch therefore waits for the previous one, as in Nagle's algorithm (RFC 896). A
 //! single writer never waits, and the batches grow with the load.
-//!
-//! Decision: a task calls openraft, because its wait for the end of its core must not be cancelled.
 
 use std::sync::Arc;
 use std::time::Duration;

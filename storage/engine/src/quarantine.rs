@@ -1,8 +1,9 @@
 //! Quarantine of a bad replica: one that this node cannot repair, or that has lost a dispute. It neither answers,
 //! votes, leads nor supplies a backup. It is then removed like any other replica, and its leader sends it again.
 //!
-//! Invariant: its data is deleted only after a leader has confirmed a quorum without it. For a loser, an undisputed
-//! leader of its own term suffices: the two may be the only voters that run.
+//! Invariant: its data is deleted only after a leader has confirmed a quorum without it. Until then, it may
+//! have the only copy of a committed entry. For the loser of a dispute, an undisputed leader of its own or a
+//! later term suffices, because the two may be the only voters that run.
 
 use super::dispute::is_majority;
 use super::error::Unavailable;

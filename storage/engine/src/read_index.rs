@@ -2,13 +2,14 @@
 //! the log, and the replica reads its own records once it has applied that position. The caller
 //! carries the messages. A position is the index of the first entry that it does not include.
 //!
-//! Invariant: a read at a replica is not older than any earlier answer. The leader's position
-//! includes every entry that its readers can have seen.
+//! Invariant: a read at a replica is not older than any earlier answer, because the leader's position
+//! includes every entry that its readers can have seen. Otherwise a replica could accept a session after its
+//! logout has returned.
 //!
-//! Invariant: it is not newer than any later answer either. A replica can apply an entry before the
-//! leader does, and reads under the lease do not wait for committed entries. So a result is valid
-//! only when the leader has returned a position that is at least the replica's `visible_position`
-//! after the read.
+//! Invariant: it is not newer than any later answer either. A replica can apply an entry before the leader
+//! does, so a client could see a change there, and then the old value at the leader. A result is therefore
+//! valid only once the leader has returned a position that is at least the replica's `visible_position` after
+//! the read.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

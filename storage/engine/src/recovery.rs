@@ -2,8 +2,9 @@
 //! and a log for each shard. They come from a backup, or from the directory of a node whose peers are
 //! lost.
 //!
-//! Invariant: the new node is the only member of each shard, so no node of the old cluster can take
-//! part. Its vote has a later term than any vote of the old node.
+//! Invariant: the new node is the only member of each shard, and its vote has a later term than any vote of
+//! the old node. With the old membership, it would wait for a quorum of lost nodes, or a surviving one could
+//! overwrite its log.
 //!
 //! Invariant: the recovered state contains no node of the old cluster. New nodes get the same numbers,
 //! and would otherwise take an old record for their own while they catch up.
@@ -176,8 +177,11 @@ impl RecoveringShard {
         self.apply(entry)
     }
 
-    /// Decision: each entry is committed alone, because one part of an import writes thousands of records. The tree
-    /// collects small commits into batches of a bounded size.
+    /// Applies one log entry.
+    ///
+    /// Decision: each entry has a transaction of its own. One entry of an import writes thousands of records,
+    /// so a shared transaction could grow very large. The tree collects small commits into batches of a
+    /// bounded size.
     fn apply(&self, entry: &Entry) -> Result<(), StorageError> {
         let shard = self.shard;
         let next = self.tree.next_index();

@@ -2,10 +2,11 @@
 //! leader stops sending as soon as the membership entry is on its way. Without this module the node
 //! would keep its records for ever, and would report them as a source for recovery.
 //!
-//! Invariant: data is removed only after the leader has confirmed the removal, asked after the
-//! replica had stopped. The vote remains, since a node that forgets its vote must not vote. A node
-//! that has lost acknowledged entries must not vote either (`ShardLog::lacks_earlier_entries`): a
-//! member that was offline during the removal still counts its vote.
+//! Invariant: the replica stops first, and is deleted only if the leader then confirms its removal. Otherwise
+//! the group could add it again in between, and lose entries that it has acknowledged.
+//!
+//! The vote stays on disk, so that the node cannot vote twice in one term. A member that was offline during
+//! the removal still counts this node as a voter, which `ShardLog::lacks_earlier_entries` makes safe.
 
 use std::io;
 use std::sync::Arc;

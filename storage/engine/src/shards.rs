@@ -244,7 +244,8 @@ impl Shards {
 
     /// Returns the reasons why this node should receive no requests.
     ///
-    /// Decision: a shard without a quorum is none, since no other node could serve it either.
+    /// Decision: a shard without a quorum is not such a reason. No other node could serve it either, so a
+    /// load balancer would remove all nodes, and the healthy shards would be unreachable too.
     pub fn health(&self) -> Health {
         let disk = self.log.progress().stalled_for().map(|time| {
             format!("the disk has not finished a write for {} seconds", time.as_secs())

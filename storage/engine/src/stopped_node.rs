@@ -1,7 +1,8 @@
 //! The replicas in the data directory of a stopped node, for a backup or a recovery. Each is read as a snapshot and the
 //! sound log entries after it. A database that is ahead of them becomes the snapshot, if its digest is right.
 //!
-//! Invariant: the directory does not change. raft-engine and sled write when they open their files, so they open a copy.
+//! Invariant: the directory is never modified, because it may be the last copy of the data. raft-engine and
+//! sled write to their files when they open them, so they open a copy.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};

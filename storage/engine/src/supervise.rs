@@ -341,8 +341,9 @@ async fn confirm_in_time(shard: &Shard, accepts_lease: bool) -> Result<(), Unava
 
 /// Waits for the answers of a quorum to requests that are sent after this call (ReadIndex).
 ///
-/// Decision: openraft's confirmation is checked against the lease's acknowledgements. It matches
-/// answers by their last entry, and so also counts later requests without entries as answered.
+/// Decision: openraft's confirmation is not enough, so the lease's acknowledgements are checked too. openraft
+/// matches answers to requests by their last entry. An answer to an earlier request can thus count for a
+/// later one without entries, and confirm a leader that was replaced in between.
 async fn confirm(shard: &Shard, accepts_lease: bool) -> Result<(), Unavailable> {
     let running = shard.require_running()?;
     let arrived = TokioInstant::now();

@@ -1,9 +1,9 @@
 //! Detection of a suspended machine. The clock that measures leases stops during a suspension,
 //! while those of other nodes continue.
 //!
-//! Invariant: no lease from before a suspension is used after it. Each check reads the clocks
-//! itself, so there is no interval between resumption and detection. A hypervisor that stops every
-//! clock of its guest cannot be detected from within.
+//! Invariant: no lease from before a suspension is used after it, because the other nodes may have elected a
+//! new leader meanwhile. Each check reads the clocks itself: a background timer would leave a moment for
+//! stale reads. A hypervisor that stops every clock of its guest cannot be detected from within.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

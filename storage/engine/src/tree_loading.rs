@@ -184,7 +184,8 @@ fn check_log(core: &Core) -> Result<(), StartFailure> {
     if applied > last.max(covered) {
         return Err(damaged("it ends before what was already applied".into()));
     }
-    // Invariant: a node that appends an entry has voted in its term, durably, before.
+    // Invariant: a node stores its vote for a term before it appends an entry of that term. An older vote
+    // therefore means that the log has lost a write, and the node could vote twice in one term.
     if core.log.voted_term() < last.map_or(0, |last| last.leader_id.term) {
         return Err(damaged("its vote is older than its entries".into()));
     }

@@ -59,10 +59,12 @@ impl Shard {
 
     /// Returns once a vote that Raft has stored, for this node or another, may leave this node.
     ///
-    /// Invariant: no vote leaves while a lease of an earlier term relies on this node. Raft accepts
-    /// no more requests of those terms, and each accepted one has added its promise before. So this
-    /// wait also covers a request that arrived during the vote. A transfer needs no wait: its
-    /// leader has given up the lease, and was itself elected after all earlier ones had ended.
+    /// Invariant: no vote is sent while a lease of an earlier term relies on this node's promise. Otherwise a
+    /// new leader could accept writes while the old one still answers reads.
+    ///
+    /// The wait also covers an append that arrived during the vote: Raft accepts no more requests of earlier
+    /// terms, and each accepted one has added its promise before. A transfer needs no wait: its leader has
+    /// given up the lease, and was itself elected after all earlier leases had ended.
     pub(crate) async fn release_vote(&self, request: &VoteRequest<Types>) {
         self.lease.end_before(request.vote.leader_id.term);
         let end = self.promises.end();
@@ -79,7 +81,9 @@ impl Shard {
     /// Returns the time until which this node waits for a message of a leader; `None` if the
     /// connection to it was lost.
     ///
-    /// Decision: half of the margin is enough, since a quorum must miss the leader at the same time.
+    /// Decision: this timeout adds only half of the usual margin for network delays, which makes a failover
+    /// faster. One follower that gives up too early does no harm, because an election needs a quorum that
+    /// misses the leader at the same time.
     pub(crate) fn leader_deadline(&self, link: &Link, leader: u64) -> Option<Instant> {
         let last = self.liveness.last_message();
         let silence = LEADER_SILENCE + self.liveness.idle_allowance() + link.margin(leader) / 2;

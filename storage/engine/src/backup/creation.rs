@@ -88,7 +88,8 @@ impl Archive {
 
     /// Returns the checksum of the archive of a cluster, once it is complete.
     ///
-    /// Decision: the thread that writes the archive computes it. The reader shares its thread with requests.
+    /// Decision: the thread that writes the archive computes the checksum. The reader runs on a thread that
+    /// also serves requests, and hashing a large archive there would delay them.
     pub fn sha256(&self) -> Option<&str> {
         self.sha256.get().map(String::as_str)
     }

@@ -1,7 +1,8 @@
 //! The signature of an archive (Ed25519). Encryption does not replace it: the holder of a recovery key can encrypt too.
 //!
-//! Decision: the key derives from the cluster key, so a cluster that is restored as a whole keeps it. The archive of
-//! a range contains neither.
+//! Decision: the signing key is derived from the cluster key, so its fingerprint stays the same after a
+//! restore of the whole cluster. The backup of one tenant contains neither key, so its holder cannot edit
+//! records and sign the file again.
 
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use janua_base::encryption::Key;

@@ -1,8 +1,9 @@
 //! Compaction of the data directory. Afterwards no file contains data that was deleted or replaced before it.
 //! It takes a snapshot of each changed shard, purges the log, and replaces the files of log and database.
 //!
-//! Decision: every change counts as a deletion. No command can then lack a mark, and the cost is one compaction in
-//! each period. Each node compacts by itself, also without a quorum.
+//! Decision: every change counts as a deletion, at the cost of one compaction in each period. If commands had
+//! to mark their deletions, one forgotten mark would leave personal data on disk. Each node compacts by
+//! itself, also without a quorum.
 
 mod schedule;
 

@@ -1,7 +1,7 @@
 //! Schedule of compactions: before the oldest change reaches a maximum age, and when the database is mostly unused.
 //!
-//! Invariant: a change has the time of its proposal, or an earlier one. So neither a restart nor a late replication
-//! extends its time on disk.
+//! Invariant: the age of a change counts from its proposal or earlier, not from its arrival on this node.
+//! Otherwise a restart or a late replication would keep deleted data on disk beyond the configured time.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -43,7 +43,8 @@ const SHORTAGE_PAUSE: Duration = Duration::from_secs(60);
 ///
 /// Decision: a new database already has up to 1.9 times that size, so an earlier rewrite writes much and frees little.
 ///
-/// Decision: growth limits the number of rewrites, and not a pause. The database would grow unchecked during a pause.
+/// Decision: the next rewrite waits for more unused bytes, and not for a fixed time. A busy database would
+/// grow without a limit during such a pause.
 fn is_worth_a_rewrite(
     stored: u64,
     unused: u64,

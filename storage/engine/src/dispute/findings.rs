@@ -1,6 +1,7 @@
 //! Differences between the replicas of one shard, and the decision about them.
 //!
-//! Invariant: nodes that have merged the same findings have equal ones, in whichever order they arrived.
+//! Invariant: the result of a merge does not depend on the order of its inputs. Nodes exchange findings
+//! outside Raft, and could otherwise disagree for good about which replica has lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 

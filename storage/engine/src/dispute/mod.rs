@@ -1,10 +1,14 @@
-//! Disputes between the replicas of a shard, and their decision by witnesses or by the operator.
+//! Disputes: replicas of a shard that have different records at the same log position. The operator decides
+//! which are right, or a majority of *witnesses* does: replicas that have computed their records
+//! independently.
 //!
-//! Invariant: a replica that has received a snapshot is no witness until it has agreed with every other voter.
-//! A majority whose members have copied each other therefore decides nothing.
+//! Invariant: a replica that has received a snapshot is no witness until its digest has matched that of every
+//! other voter. Otherwise a faulty leader could copy its records to one follower, and the two would outvote
+//! the correct replica.
 //!
-//! Decision: nodes exchange their findings in pongs, and store them beside their votes. A dispute may concern shard 0,
-//! or a shard that can commit nothing before it has sent a snapshot.
+//! Decision: nodes exchange their findings in pongs and store them beside their votes, instead of committing
+//! them with Raft. The disputed shard may be shard 0 itself, or may be unable to commit until it has sent a
+//! snapshot.
 
 mod findings;
 
@@ -156,8 +160,9 @@ impl Shard {
     /// Performs the next step of the operator's decision for the replica of a node: it votes, leads, and then wins.
     /// Returns `false` unless this node is elected.
     ///
-    /// Invariant: the winner has every committed entry, because it has won an election. It need not have committed
-    /// anything since, so voters that wait for a snapshot count.
+    /// Invariant: the chosen replica wins an election before the others are discarded. That proves that it
+    /// has every committed entry, so no acknowledged write is lost. It need not commit in its new term,
+    /// because the other voters may be waiting for a snapshot.
     pub async fn keep_replica(&self, node: u64) -> Result<bool, Unavailable> {
         if self.elected_term().is_none() {
             return Ok(false);

@@ -1,6 +1,7 @@
 //! Condition of each node, as it reports it in its pongs: the progress of its replicas, and its speed.
 //!
-//! Decision: pongs carry it. They never wait behind the entries that a replica lacks.
+//! Decision: the condition travels in pongs, which never queue behind log entries. Otherwise the report about
+//! a lagging replica would itself be delayed by that replica's backlog.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
@@ -76,8 +77,8 @@ impl Link {
     /// Returns the duration of a commit if a node led these voters: a write to its disk, and a round
     /// trip to a quorum. `None` if it reaches no quorum.
     ///
-    /// Decision: of the two measurements of a pair, the lower one counts. The entries that a leader
-    /// sends can delay its own.
+    /// Decision: both nodes of a pair measure their round trip, and the lower value counts. A leader's pings
+    /// can be delayed by the entries that it sends, so it would otherwise look slower than its followers.
     pub fn commit_time(&self, node: u64, voters: &BTreeSet<u64>) -> Option<Duration> {
         let own = self.speed();
         let conditions = self.conditions.lock();

@@ -4,8 +4,9 @@
 //! could not read its messages. When a newer version is agreed on, connections with older members
 //! end. A node without a number is informed when it requests to join.
 //!
-//! Invariant: only one process connects with a node's number, and only with all the data that this
-//! node once had.
+//! Invariant: only one process connects with a node's number, and only with all the data that this node once
+//! had. A clone, or a node on an old disk image, could vote twice in one term, or help to elect a leader that
+//! lacks committed entries.
 
 use janua_base::version::TooOld;
 

@@ -190,8 +190,8 @@ impl Identity {
 
 /// Derives the certificate authority of a secret.
 ///
-/// Invariant: authorities of different secrets have different names, so a verified certificate
-/// identifies the secret of its holder.
+/// Invariant: authorities of different secrets have different names, so a verified certificate identifies the
+/// secret of its holder. Otherwise a node could not tell which connections to close when a secret is retired.
 fn authority(secret: &Secret) -> Result<(CertificateParams, KeyPair), rcgen::Error> {
     let mut authority = CertificateParams::new(Vec::new())?;
     let key = authority_key(secret)?;

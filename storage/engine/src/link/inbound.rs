@@ -1,6 +1,7 @@
 //! Requests of another node to the shards of this one.
 //!
-//! Invariant: requests reach a shard in the order of their arrival, while many are in progress.
+//! Invariant: requests reach a shard in the order of their arrival, although many are in progress. The leader
+//! pipelines its appends, and Raft would reject one that overtakes its predecessor as a conflict.
 
 use std::io;
 use std::pin::pin;
@@ -100,8 +101,9 @@ async fn handle(
     let raft = &running.raft;
     match request {
         Request::Append { request, promise_ms } => {
-            // Invariant: the promise exists before Raft accepts the request, and is durable before
-            // the answer. Raft rejects earlier terms.
+            // Invariant: the promise not to vote exists before Raft accepts the request, and is durable
+            // before the answer. Otherwise a concurrent vote or a restart could break the lease that the
+            // leader derives from this answer. An earlier term needs no promise, because Raft rejects it.
             if request.vote.leader_id.term >= shard.core.log.voted_term() {
                 shard.promises.extend(Duration::from_millis(promise_ms.into()));
             }

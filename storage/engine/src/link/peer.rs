@@ -1,8 +1,8 @@
 //! Connections to one other node for the Raft traffic of all shards, one for each `Lane`. They start
 //! and end together, and reconnect with back-off.
 //!
-//! Invariant: each request gets one answer or one error. When the connection ends, all its pending
-//! requests fail at once.
+//! Invariant: each request gets one answer or one error. Requests have no deadline, so when the connection
+//! ends, all its pending requests fail at once. Otherwise their callers would wait forever.
 
 use std::io;
 use std::sync::Arc;

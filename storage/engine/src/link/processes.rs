@@ -5,8 +5,9 @@
 //! may become shorter when a new leader overwrites its end, but this number never decreases. The
 //! receivers keep it in their own logs, so that it survives a restart of all nodes.
 //!
-//! Invariant: a process starts with all log writes of the earlier processes of its node. Writes that
-//! it has added since do not count: some members may accept it before others detect the loss.
+//! Invariant: a process is accepted only if it started with all log writes of its node's earlier processes.
+//! Its own new writes do not count. Otherwise a node on an old disk image could connect to members that have
+//! not noticed the loss, and write until its number looks right.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

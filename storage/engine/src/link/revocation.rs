@@ -1,7 +1,8 @@
 //! Revocation of connections whose peer would not be accepted again.
 //!
-//! Invariant: a connection does not outlive the secret that authenticated its peer, nor an agreed
-//! version that its peer does not support.
+//! Invariant: a connection ends when the secret that authenticated its peer is retired. Otherwise an attacker
+//! with a leaked secret would stay connected after its rotation. It also ends when the cluster agrees on a
+//! version whose messages the peer cannot read.
 
 use std::io;
 

@@ -1,7 +1,8 @@
 //! Round trips to the other nodes, as the pings measure them, and the margin that they add to
 //! timeouts. Each timeout is its value for a local network plus this margin.
 //!
-//! Invariant: only availability depends on these estimates. A wrong one cannot cause a stale read.
+//! Invariant: only availability depends on these estimates, because the network can change at any moment. A
+//! wrong one may cause a needless election, but never a stale read: leases rely on acknowledged promises.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Weak;

@@ -1,8 +1,9 @@
 //! Transfer of a snapshot to another replica. It has a connection of its own, so it delays no
 //! heartbeat. The receiver installs the snapshot only after it has verified every byte.
 //!
-//! Decision: only silence ends a transfer. The receiver reports that it still works, so link, disk and
-//! installation may take any time.
+//! Decision: a transfer times out only if the other side is silent, and the receiver reports regularly that
+//! it still works. With a total time limit, a large snapshot on a slow link or disk would fail on every
+//! attempt.
 
 use std::io;
 use std::pin::pin;

@@ -1,8 +1,10 @@
-//! The hold on log entries that the store of backups lacks.
+//! The hold: log entries stay on disk until continuous backup has uploaded them.
 //!
-//! Decision: Raft purges its log as without a hold. Only the files keep the held entries, and only increments read them.
+//! Decision: Raft does not see the hold, and purges its log as usual. The held entries stay only in the
+//! files, where increments read them. A slow backup store therefore delays no snapshot and no purge.
 //!
-//! Invariant: a hold never delays a snapshot or a purge. It ends when its shard has appended too much.
+//! Invariant: a hold ends once its shard has appended more than `max_bytes`. Otherwise an unreachable backup
+//! store would make the log grow until the disk is full.
 
 /// The entries of one shard that stay in the files after their purge.
 #[derive(Debug, Clone, Copy, Default)]

@@ -1,9 +1,9 @@
 //! Progress of the log thread: the number of its durable writes, and the duration of the current
 //! one. The log also contains the numbers of the other nodes, as last reported to this one.
 //!
-//! Invariant: the number is part of each write. It therefore never decreases, unless the data directory
-//! is replaced by an older copy. A copy of the other nodes' numbers is not counted: otherwise each copy
-//! would cause another one there, without end.
+//! Invariant: the number is stored in each write, so it decreases only if the data directory is replaced by
+//! an older copy. That is how other nodes detect such a copy. Storing their numbers does not count as a
+//! write: otherwise the nodes would make each other write without end.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};

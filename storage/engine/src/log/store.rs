@@ -1,10 +1,12 @@
 //! Log storage of one shard for openraft: its entries, vote and committed position.
 //!
-//! Invariant: an entry is readable as soon as `append` has returned, and acknowledged only after
-//! its sync. A vote, a truncation and a purge return only after theirs.
+//! Invariant: an entry is readable as soon as `append` has returned, but acknowledged only after its sync. A
+//! vote, a truncation and a purge return only after theirs. Otherwise a power loss could drop a committed
+//! entry, or let this node vote twice in one term.
 //!
-//! Decision: `committed` is written with the next append, without a sync of its own. It may be older
-//! than the applied position; a lone voter applies the rest after its election, before it serves.
+//! Decision: `committed` is written with the next append, because a sync of its own would double the syncs of
+//! a write. After a crash it may be older than the applied position. A lone voter then applies the rest after
+//! its election, before it serves.
 
 use std::fmt::Debug;
 use std::io;
@@ -271,7 +273,8 @@ impl ShardLog {
 impl ShardLog {
     /// Locks the hold on purged entries. A change takes effect with the next purge or [`Self::trim`].
     ///
-    /// Invariant: the caller uses no other method meanwhile. An append locks the hold after the state.
+    /// Invariant: the caller calls no other method of the log while it has the guard. An append locks the
+    /// state first and then the hold, so the opposite order could deadlock.
     pub fn hold(&self) -> MutexGuard<'_, Hold> {
         self.0.hold.lock()
     }

@@ -1,8 +1,9 @@
 //! Log thread, the only writer of the log. It writes all waiting requests as one batch with one
 //! sync, and then notifies their senders.
 //!
-//! Invariant: a write is acknowledged only after the sync that covers it. An error or a panic is
-//! fatal for the node; every pending and later request gets that error, never success.
+//! Invariant: a write is acknowledged only after the sync that covers it. An error or a panic is fatal for
+//! the node, and fails every pending and later request. A retry is not safe: after a failed sync the kernel
+//! may drop the data, and still report the next sync as successful.
 //!
 //! Invariant: every batch is synced before the next one is written. So a crash can tear at most the
 //! last batch of the newest file. `tail` relies on it to distinguish a torn tail from damage.
@@ -240,7 +241,8 @@ impl Writer {
 
     /// Replaces the files to which raft-engine has copied the needed content of deleted files.
     ///
-    /// Invariant: this happens before the file with a deletion is removed. A start would find the copied value again.
+    /// Invariant: this runs before a log file that records the deletion of a key is removed. Otherwise the
+    /// next start would find an older copy of the value without its deletion, and bring the key back.
     fn renew_copies(&self) {
         self.engine.purge_manager().must_rewrite_rewrite_queue();
         self.has_deletions.set(false);

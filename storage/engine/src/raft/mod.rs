@@ -48,8 +48,9 @@ const MAX_ANSWER_DELAY_MS: u64 = 10_000;
 /// another node. Pre-vote prevents a returning node from replacing a live leader.
 /// `heartbeat_scheduler` triggers heartbeats and elections, so the timers of openraft are off.
 ///
-/// Decision: openraft's three timeouts cannot change while it runs. They are therefore longer than
-/// any round trip, in the order that it requires. `lease` and `votes` replace its leader lease.
+/// Decision: openraft's three timeouts cannot change while it runs, so they cannot follow the measured round
+/// trip. They are set longer than any round trip, in the order that openraft requires, so that they never
+/// expire on a slow link. `lease` and `votes` replace its leader lease.
 pub fn config(kept_entries: u64) -> Result<Arc<Config>, ConfigError> {
     let config = Config {
         cluster_name: "janua".into(),

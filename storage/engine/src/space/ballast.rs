@@ -1,6 +1,7 @@
-//! Ballast: the part of the reserve that no other program can take.
+//! Ballast: a file that occupies a part of the disk's reserve, so that no other program can take it.
 //!
-//! Decision: the file has allocated blocks, but the length 0. So nothing is written, and copies do not grow.
+//! Decision: the file has allocated blocks, but the length 0. Creating it therefore writes no data, and a
+//! copy of the data directory does not grow by its size.
 
 use std::fs::{self, File};
 use std::io;

@@ -1,8 +1,9 @@
 //! Cache of single records in front of the database, which decodes a whole page for each read.
 //!
-//! Invariant: a cached record is equal to the one in the database. A reader stores a record through a
-//! guard, which fails if the record has changed meanwhile: the tree writes to the database first, and
-//! then updates the cache. Until then, readers find the new value in `pending`.
+//! Invariant: a cached record equals the one in the database. A reader stores a record through a guard, which
+//! fails if the record has changed meanwhile. Otherwise a slow reader could put a revoked session back into
+//! the cache. The tree writes to the database first and then updates the cache; until then, readers find the
+//! new value in `pending`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -135,8 +136,8 @@ impl TreeCache {
 
     /// Replaces a record that the database has received, if it is cached.
     ///
-    /// Decision: a new record does not take the place of its absence. Most are never read, such as
-    /// the outcomes of requests.
+    /// Decision: a new record only removes its cached absence, and is not cached itself. Most new records,
+    /// such as the outcomes of requests, are never read, and would displace records that are.
     pub fn update(&self, key: &[u8], value: Option<&[u8]>) {
         if value.is_some() && self.peek(key).is_some() {
             self.replace(self.entry(key, value));

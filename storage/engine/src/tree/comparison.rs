@@ -3,7 +3,8 @@
 //! Each replica keeps the digests of its last batches, which end at the same positions under light load. Busy replicas
 //! also keep their digests at checkpoints: fixed positions at which every replica ends a batch.
 //!
-//! Invariant: digests and results belong to one tree. A tree that replaces it starts without them.
+//! Invariant: digests and results belong to one tree, and a tree that replaces it starts without them.
+//! Otherwise a repaired replica would be judged by the digests of its faulty predecessor.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -2,11 +2,13 @@
 //! a page, which is rarely in memory with many users. The journal appends the value instead, and keeps
 //! it in memory. A sweep later moves the values to their blocks in key order, many for each page.
 //!
-//! Decision: insertions and removals go to their blocks at once. The blocks therefore have all keys,
-//! and no scan passes over removed records.
+//! Decision: only updates use the journal; insertions and removals go to their blocks at once. The blocks
+//! therefore have exactly the existing keys. Otherwise each scan would have to merge in new keys, and skip
+//! removed ones.
 //!
-//! Invariant: the journal contains each change of `Deferred`, in the batch that causes it. Only its
-//! oldest blocks are removed, after a sweep has passed all their records.
+//! Invariant: each change of `Deferred` is written to the journal in the batch that causes it, and a block of
+//! the journal is removed only after a sweep has moved all its records. A restart rebuilds `Deferred` from
+//! the journal, and would otherwise return to older values.
 
 use std::collections::{BTreeMap, BTreeSet, btree_set};
 use std::ops::{Bound, Range};

@@ -2,7 +2,8 @@
 //! for a kind that has no records. One entry replaces those of all its absent records.
 //! Kinds with longer numbers share one entry, which is absent only if all of them are.
 //!
-//! Invariant: a kind without records is cached under the same conditions as a record (see `cache`).
+//! Invariant: an absent kind is cached through the same guard as a record (see `cache`). Otherwise a reader
+//! that races with the first insertion could cache "absent", and hide all records of that kind.
 
 use std::ops::{Bound, ControlFlow};
 

@@ -1,8 +1,9 @@
 //! Move of a tree to another database, while it is read and written. The copy receives the blocks in key order, and
 //! every batch since its start.
 //!
-//! Invariant: the copy contains no value that was replaced or removed before its start. Its blocks have the values of
-//! the journal, so it needs no earlier part of the journal.
+//! Invariant: the copy contains no value that was replaced or removed before its start, because a compaction
+//! relies on it to erase deleted data from the disk. Its blocks therefore receive the current values, and the
+//! earlier journal is not copied.
 //!
 //! Decision: while its database is closed, the copy notes only the keys of each batch, and later reads their values from
 //! the tree. A queue of whole batches would need a limit, at which a busy node never completes a compaction.

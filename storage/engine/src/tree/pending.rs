@@ -26,7 +26,9 @@ pub struct Pending {
     writes: RwLock<BTreeMap<IVec, Option<IVec>>>,
     /// One bit for the hash of each key. Most reads then need neither the lock nor a search.
     ///
-    /// Invariant: a bit is set before its write is visible, and cleared after the database and the cache have it.
+    /// Invariant: a bit is set before its write is visible, and cleared only after the database and the cache
+    /// have the write. A reader that finds no bit skips the pending writes, and would otherwise get the old
+    /// value.
     filter: [AtomicU64; 32],
     bytes: AtomicUsize,
 }

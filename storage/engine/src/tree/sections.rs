@@ -1,11 +1,12 @@
 //! Sections of events, which a start after a crash need not read. A section has the events whose keys differ only in
 //! their last byte. The tree stores the sum of each section, in the batch that changes it.
 //!
-//! Invariant: no search returns, and no commit changes a record, before all sections in its range are verified. An
-//! unverified section therefore still has the records of the start.
+//! Invariant: a section is checked against its sum before a search returns any of its events, and before a
+//! commit changes one. Otherwise a reader could receive damaged events, or a commit could change the section
+//! so that it no longer matches the sum from the start.
 //!
-//! Decision: a reader verifies a section itself. With one sum for all events, the first login after a crash would wait
-//! until the node has read them all.
+//! Decision: each section has its own sum, and a reader verifies only the sections that it needs. With one
+//! sum for all events, the first login after a crash would wait until the node has read them all.
 //!
 //! Decision: a start uses the sums only if they add up to the digest, because a sum may be damaged too. Otherwise it
 //! reads all events, and corrects the sums.

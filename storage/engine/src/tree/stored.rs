@@ -72,7 +72,8 @@ impl Tree {
 
     /// Like [`Self::first_block`], but verifies no section of events.
     ///
-    /// Invariant: the lock covers the search, so that no record leaves `deferred` after its old block was read.
+    /// Invariant: the lock on `deferred` is held during the search. Otherwise a sweep could move a new value
+    /// from there into its block just after the old block was read, and the reader would get the old value.
     pub(super) fn search(&self, start: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
         let start = if includes(start, META) { Bound::Excluded(META) } else { start };
         let range = (start, Bound::Excluded(JOURNAL));

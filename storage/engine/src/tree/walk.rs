@@ -35,8 +35,9 @@ impl Walk {
 
     /// Returns the next records, and true if others follow.
     ///
-    /// Invariant: commits continue during the read. Each saves the old values before its writes are visible, and the
-    /// cursor moves only after the read.
+    /// Invariant: a commit saves the old values before its writes are visible, and the cursor moves only
+    /// after the read. Commits continue meanwhile and save only keys after the cursor, so a snapshot could
+    /// otherwise mix records of different log positions.
     fn advance(walk: &Mutex<Self>, tree: &Tree) -> Result<(Chunk, bool), StorageError> {
         let cursor = walk.lock().cursor.clone();
         let prefix = walk.lock().prefix.clone();

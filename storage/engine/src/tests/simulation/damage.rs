@@ -21,7 +21,8 @@ const PATIENCE: u64 = 8_000;
 
 /// The spread of a fault.
 ///
-/// Invariant: it reaches no further replica once a bad one has detected it.
+/// The test fails if the wrong record reaches another replica after a replica that has it has detected the
+/// dispute.
 #[derive(Default)]
 struct Spread {
     /// Nodes that have had the stray record.

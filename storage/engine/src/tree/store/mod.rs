@@ -235,9 +235,10 @@ fn name(shard: ShardId, generation: u64) -> String {
 
 /// Opens sled under a watchdog, since damaged files make it panic or hang.
 ///
-/// Invariant: an abandoned instance never touches the files of its successor. sled opens files by
-/// path at any time. So its path leads through an empty directory, the fence: `state/fence-0/..`.
-/// In the directory of the successor that name is a file, and the path is invalid.
+/// Invariant: an instance that the watchdog has abandoned never touches the files of its successor. Its
+/// threads may still run, and sled opens files by path at any time. So its path leads through an empty
+/// directory, the fence: `state/fence-0/..`. In the successor's directory that name is a file, and the path
+/// is invalid.
 fn open_guarded(dir: &Path) -> Result<sled::Db, StorageError> {
     let fence = fence(dir, closed_fences(dir));
     private_dir(&fence)?;

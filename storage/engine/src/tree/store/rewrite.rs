@@ -4,10 +4,11 @@
 //! The first database is in the directory of the state. Later ones are in numbered directories within it, because sled
 //! cannot be moved while it is open.
 //!
-//! Invariant: the oldest database is the valid one. The removal of its file completes a rewrite.
+//! Invariant: if several databases exist, the oldest is the valid one, because a crash may have left a newer
+//! one incomplete. Removing the old file is the atomic step that completes a rewrite.
 //!
-//! Decision: the new database is closed and opened again before it is used. sled saves its page table only while it
-//! opens, and a start reads all that was written since.
+//! Decision: the new database is closed and opened again before it is used. sled saves its page table only
+//! while it opens, and a start replays all later writes. Otherwise the next start would read the whole copy.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
