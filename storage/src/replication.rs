@@ -90,7 +90,9 @@ pub struct Written {
 
 /// Proposes a command with the present state of the disks, and with the guarantees of `Shard::write`.
 ///
-/// Invariant: the commands of tenants reach this function only through the admission of their actors.
+/// Invariant: the commands of tenants reach this function only through the admission queues of their actors.
+/// A direct call would bypass budgets and priorities, so one tenant's bulk writes could delay the logins of
+/// all others.
 pub async fn write(shard: &Shard, proposal: &mut Proposal) -> Result<Written, Unavailable> {
     proposal.disk = shard.disk_state(proposal.proposed);
     if proposal.disk == SpaceState::Full && !shard.has_log_space() {

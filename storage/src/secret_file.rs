@@ -67,7 +67,8 @@ impl SecretFile {
 
     /// Writes the secret, readable by the owner of the file alone.
     ///
-    /// Invariant: the secret is on disk before anything depends on it.
+    /// Invariant: the file is synced before this returns. Otherwise a crash could lose the cluster key after
+    /// records were encrypted with it, and they could never be read again.
     pub fn write(
         self,
         data_dir: &Path,

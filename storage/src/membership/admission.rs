@@ -52,7 +52,9 @@ impl Inner {
 
     /// Returns the reason for rejecting a new node, if the node of the same name is running.
     ///
-    /// Invariant: no running node is replaced. Both would otherwise be out of service.
+    /// Invariant: a node that still responds is never replaced. Otherwise a second machine with the same
+    /// `node.name` would remove a working member before it has any data itself, and both would be out of
+    /// service.
     async fn running_namesake(&self, join: &Join) -> Option<String> {
         let nodes = self.nodes().unwrap_or_default();
         let is_namesake = |node: &&Node| node.name == join.name && node.ticket != Some(join.ticket);

@@ -1,7 +1,8 @@
 //! Disk space of the cluster. Each node records its own shortage in shard 0, and follows those of the others.
 //!
-//! Decision: one voter without space stops the growth of its shards, because they would lose that replica next. A node
-//! that is down stops nothing.
+//! Decision: if one voter is short of space, its shards restrict their writes, even if a quorum has room.
+//! Otherwise that disk would fill up, and the shards would lose a replica. A node that is down restricts
+//! nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

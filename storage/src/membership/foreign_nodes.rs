@@ -1,9 +1,11 @@
 //! Search for foreign nodes at the addresses in `cluster.join`. They show that two clusters may serve one public
 //! address, for example after one backup was restored on several machines.
 //!
-//! Decision: a finding only degrades the status. No node can tell which of the clusters has the right data.
+//! Decision: a foreign node only degrades the status, and stops nothing. No node can tell which of the
+//! clusters has the right data, so an automatic stop could hit the wrong one.
 //!
-//! Decision: the node connects like a client, without its id. The other node then records nothing about it.
+//! Decision: the probe connects like a client, without this node's id. The other cluster may have a member
+//! with the same id, and would take the probe for that member.
 
 use std::sync::Arc;
 use std::time::Duration;

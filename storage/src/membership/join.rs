@@ -76,8 +76,8 @@ enum Source {
 /// Sends requests to the members at these addresses, in turn, until one accepts the node. Returns
 /// `None` if the node may create a cluster (`Lobby::rank`), and no address leads to one.
 ///
-/// Invariant: of several nodes that may create a cluster at the same time, the one with the lowest
-/// rank does.
+/// Invariant: if several nodes may create a cluster at the same time, only the one with the lowest rank does.
+/// Otherwise three nodes that start together would found three separate clusters.
 pub async fn join(
     members: &[String],
     lobby: &Lobby<'_>,

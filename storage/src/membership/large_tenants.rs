@@ -1,8 +1,8 @@
 //! Read replicas for a tenant with most of the cluster's users. Shards spread many tenants over the nodes, but only
 //! replicas spread the reads of one.
 //!
-//! Decision: each threshold is lower for what the map already has. A tenant or a disk at a threshold would otherwise cause
-//! a copy of its shard again and again.
+//! Decision: the thresholds for keeping a read replica are lower than those for adding one (hysteresis).
+//! Otherwise a tenant or a disk close to a threshold would have its shard copied and deleted again and again.
 
 use std::collections::{BTreeMap, BTreeSet};
 

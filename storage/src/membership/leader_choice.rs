@@ -106,8 +106,8 @@ impl LeaderChoice {
 
 /// Chooses among the candidates. `spread` distributes the shards of one leader over equal successors.
 ///
-/// Invariant: a node receives leadership only within half of the delay at which it gives it up.
-/// Measurements that vary around one limit therefore move it at most once.
+/// Invariant: a node receives leadership only within half of the delay at which it gives it up (hysteresis).
+/// With a single limit, measurements that vary around it would move leadership back and forth.
 fn choose(
     me: u64,
     planned: Option<u64>,

@@ -1,7 +1,8 @@
 //! Rebuild of this node's bad replicas from their leaders.
 //!
-//! Decision: while the nodes run different programs, a replica that differs continues to serve. The majority may be
-//! the one with the defect.
+//! Decision: while the nodes run different releases, a replica that differs from the majority is not
+//! replaced, and continues to serve. The majority may run the release with the bug, and would overwrite the
+//! only correct copy.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -164,8 +164,9 @@ impl Inner {
 
     /// Counts the records that differ in the next range of keys, and returns the cursor behind it.
     ///
-    /// Decision: replicas that serve are at different positions. So each is read again at the latest one, and a record
-    /// counts only if it has changed on none.
+    /// Decision: each replica is read twice, the second time at the latest position, and a record counts only
+    /// if it has changed on none. Running replicas are at different positions, so a recent write would
+    /// otherwise look like a difference.
     async fn compare_records(
         &self,
         shard: ShardId,

@@ -1,7 +1,7 @@
 //! The time of the shards, compared with the clocks of the nodes, and set back by the operator.
 //!
-//! Decision: a node goes on with the time that it has shown until it is started again. So the nodes come
-//! first, and then their shards.
+//! Decision: the clocks of all nodes are checked before any shard is set back. A node keeps using a wrong
+//! time until it restarts, and its next proposal would move the shard into the future again.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

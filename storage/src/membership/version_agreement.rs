@@ -1,9 +1,12 @@
 //! Agreement of the cluster on a data version. The leader of shard 0 proposes the newest version
 //! that every node supports, and the records store it. It also proposes each new shard map.
 //!
-//! Invariant: a node that does not support the agreed version cannot join, and does not start.
+//! Invariant: a node that does not support the agreed version cannot join, and does not start, because it
+//! could not decode the entries and records of that version.
 //!
-//! Invariant: an existing cluster rises to an unreleased version only if the setting of a node names it.
+//! Invariant: an existing cluster moves to an unreleased version only if `cluster.max_data_version` of a node
+//! names it. Otherwise a development build would raise the cluster for good, to formats that may still
+//! change.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -88,7 +91,8 @@ impl Inner {
 
     /// Proposes an unreleased target version through the leader, and returns the time until the next check.
     ///
-    /// Decision: the setting of one node suffices. If only the leader's counted, an election could raise the version.
+    /// Decision: the setting of one node suffices, also on a follower. If only the leader's counted, the
+    /// version would rise at an unpredictable time, whenever that node wins an election.
     async fn propose_unreleased_version(&self, nodes: &[Node]) -> Duration {
         let version = self.target_version();
         if version <= DEFAULT_TARGET.max(self.shards.data_versions().agreed()) {
@@ -226,7 +230,9 @@ impl Inner {
 
 /// True if groups would shrink only because the replacement of a member is still joining.
 ///
-/// Invariant: a replacement never leaves a single voter, which would acknowledge writes alone until it has caught up.
+/// Invariant: the groups keep their size while a replacement joins. A cluster of three has two members
+/// meanwhile, and would otherwise shrink to one voter, whose disk would hold the only copy of acknowledged
+/// writes.
 fn awaits_replacement(planned: &Topology, present: &Topology, nodes: &[Node]) -> bool {
     let is_replaced = |old: &Node| {
         nodes.iter().any(|new| new.state == NodeState::Joining && new.name == old.name)

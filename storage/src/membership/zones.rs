@@ -1,6 +1,7 @@
 //! Zones as failure domains: the failures that a group tolerates, and the warnings about them.
 //!
-//! Decision: all nodes without a zone count as one zone. Nothing shows that they fail separately.
+//! Decision: all nodes without a zone count as one zone, because nothing shows that they fail separately.
+//! Otherwise the status could promise to survive the loss of a zone while they all share one rack.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,8 @@
 //! Selection of the next voters of a group.
 //!
-//! Invariant: no change lowers the number of nodes or of zones that may fail, unless the placement
-//! itself tolerates fewer. This holds for the nodes that work now, and after the others have returned.
+//! Invariant: no step lowers the number of nodes or zones that may fail, unless the target placement itself
+//! tolerates fewer. For example, swapping a working voter for one that is down would let the next failure
+//! stop the shard. This is checked for the nodes that work now, and for all nodes.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -108,8 +108,9 @@ impl Assignment<'_> {
 
     /// Returns the cheapest chain between each pair of nodes (Floyd-Warshall).
     ///
-    /// Invariant: of chains with equal costs, the shortest is kept. Its moves then keep the spread also
-    /// if several of them are in one shard.
+    /// Invariant: of chains with equal costs, the shortest is kept. Each move is checked alone against the
+    /// spread over zones, so a longer chain with several moves in one shard could put two of its replicas
+    /// into one zone.
     fn cheapest_chains(&self) -> BTreeMap<(u64, u64), Chain> {
         let mut chains = self.cheapest_moves();
         let nodes = || self.loads.keys().copied();

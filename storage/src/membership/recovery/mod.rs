@@ -7,8 +7,8 @@
 //!
 //! The leaders then change the epochs of the tenants and reindex the registry by themselves.
 //!
-//! Decision: there is no stored plan. Each request derives the remaining steps from a new survey, so the client
-//! repeats it until none is left.
+//! Decision: no plan is stored, because shard 0, which would hold it, may have no quorum itself. Each request
+//! derives the remaining steps from a new survey, and the client repeats it until none is left.
 
 mod survey;
 
