@@ -3,7 +3,8 @@
 //! the remaining digits of all breached passwords with that prefix. Neither the password nor its
 //! digest leaves the node.
 //!
-//! Decision: if the service does not answer, the password is accepted, and a warning is logged.
+//! Decision: if the service does not answer, the password is accepted, and a warning is logged. Otherwise an
+//! outage of that service would stop all registrations and password changes.
 
 use std::sync::Arc;
 use std::time::Duration;

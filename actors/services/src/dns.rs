@@ -30,7 +30,8 @@ pub struct DnsError {
 
 /// Returns the TXT records of a name, from this name server or from those of the system.
 ///
-/// Decision: nothing is cached. Administrators repeat the look-up until their change is visible.
+/// Decision: nothing is cached. An administrator who has just added a record repeats the lookup until it
+/// succeeds, and a cached answer would keep hiding the record.
 pub fn txt_records(
     server: Option<SocketAddr>,
     name: &str,

@@ -1,6 +1,7 @@
 //! Challenges of ALTCHA version 2. The client searches the counter whose derived key has a given prefix.
 //!
-//! Decision: the library supplies formats and signatures. Its other functions read their own clock and randomness.
+//! Decision: only the formats and signatures come from the library. Its functions that create and verify
+//! challenges read the system clock and their own randomness, and would bypass the clock of the node.
 
 use std::num::NonZeroU32;
 use std::time::Duration;

@@ -1,7 +1,8 @@
 //! The moments that backups and increments cover, according to their names. A restore verifies the files.
 //!
-//! Decision: two increments may have the same predecessor, after an election or an upload without an answer. Both have
-//! only committed entries, so a restore follows either.
+//! Decision: two increments may have the same predecessor, for example if a former leader still uploads one,
+//! or if an upload succeeds but its response is lost. Both contain only committed entries, so a restore can
+//! follow either.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +42,8 @@ impl FromIterator<IncrementName> for IncrementIndex {
 
 /// True if an increment has the first entries after a backup.
 ///
-/// Invariant: an increment that ends before the start of a backup has no entry that the backup lacks.
+/// Invariant: an increment that ends before the start of a backup has no entry that the backup lacks. A
+/// restore skips such increments, and would otherwise lose writes.
 fn follows_backup(name: &IncrementName, begun: BackupStamp) -> bool {
     name.from < begun && begun <= name.until || name.from == begun && name.chain == begun.number
 }
@@ -90,10 +92,12 @@ impl IncrementIndex {
         IncrementPath { names, orphan }
     }
 
-    /// Returns the end of increments after a backup that the newest one does not continue. A node that has started from
-    /// an old disk image leaves them.
+    /// Finds increments after a backup that the newest increment does not descend from, and returns their
+    /// end. Such a branch remains when a node starts from an old disk image, and has writes that the cluster
+    /// has lost.
     ///
-    /// Decision: one such increment does not count, because an election or a crash can leave it without any loss.
+    /// Decision: a branch needs at least two increments. An election or a crash can leave a single one
+    /// without any loss, and that would cause a false warning.
     pub fn abandoned_end(&self, cluster: [u8; 16], begun: BackupStamp) -> Option<Timestamp> {
         let IncrementPath { names, orphan: None } = self.path(cluster, begun, Timestamp::MAX)
         else {

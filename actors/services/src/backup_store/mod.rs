@@ -1,8 +1,10 @@
 //! The place of scheduled backups: a directory, or a bucket of an S3-compatible service.
 //!
-//! Invariant: a file appears under its name only when it is complete.
+//! Invariant: a file appears under its name only when it is complete. Otherwise a restore of `latest` could
+//! select a backup that a crash has cut off.
 //!
-//! Invariant: a name proves nothing, because everybody who can write to the store can choose it.
+//! Invariant: a file name is not trusted, because anyone who can write to the store can choose it. A restore
+//! verifies the content, so that an old backup under a new name does not pass for a recent one.
 
 mod bucket;
 mod coverage;

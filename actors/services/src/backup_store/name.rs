@@ -27,8 +27,9 @@ pub(super) fn parse_id(text: &str) -> Option<[u8; 16]> {
 
 /// Name of a backup: `janua-TIME-NUMBER-CLUSTER.backup`. Names sort by their stamps.
 ///
-/// Decision: the name repeats the number in the signed head, because a node cannot read backups. An operator who puts a
-/// file into the store may leave the number out. It is then 0.
+/// Decision: the name repeats the backup's number from its signed header. A node cannot decrypt backups, but
+/// needs their order to delete the oldest. An operator who puts a file into the store may leave the number
+/// out. It is then 0.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BackupName {
     stamp: BackupStamp,

@@ -1,6 +1,7 @@
 //! Deletion of old backups.
 //!
-//! Invariant: only one backup in each interval counts for `keep`. An extra backup therefore displaces no older one.
+//! Invariant: only one backup in each interval counts for `keep`. Otherwise several extra backups on one day
+//! would delete those of the previous days.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

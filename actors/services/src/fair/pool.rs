@@ -14,7 +14,8 @@ type Waiters = FairQueue<oneshot::Sender<Slot>>;
 
 /// A limited number of slots.
 ///
-/// Invariant: the waiting jobs of each party are limited. The backlog of one party never rejects a job of another.
+/// Invariant: the limit on waiting jobs applies to each party, such as a tenant or an organization, and not
+/// to the pool. Otherwise one tenant could fill the queue, and the logins of all others would be rejected.
 pub struct Pool {
     /// Label of the pool in metrics.
     name: &'static str,

@@ -1,8 +1,12 @@
 //! Order of the jobs of a pool. Parties form a tree: tenant, class, visitor or user, organization.
 //!
-//! Invariant: a job starts only while the groups on its path together hold fewer slots than are free. No group can
-//! therefore take the last slots, however long its jobs run. Of an idle pool, one organization receives a fifth, those of
-//! one creator or one visitor a quarter, those of one tenant a third, and the tenant itself a third.
+//! Invariant: a job starts only while its party and the groups above it together hold fewer slots than are
+//! free. Otherwise one tenant could take all slots with long jobs, and every other tenant would wait for
+//! them.
+//!
+//! Of an idle pool, one organization can take a fifth. One visitor can take a quarter, and so can all
+//! organizations of one creator. All organizations of a tenant can take a third, and so can the tenant
+//! itself.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -147,8 +151,9 @@ impl<T> FairQueue<T> {
 
     /// Makes room for a job of a party that may have `max` waiting jobs. Returns false if there is none.
     ///
-    /// Decision: the visitors of a tenant divide one limit, because networks are cheap. At the limit, a job replaces the
-    /// newest job of the visitor with the most.
+    /// Decision: the anonymous visitors of a tenant share one limit, because an attacker with many IP
+    /// addresses could otherwise queue any number of jobs. At the limit, a new job replaces the newest job of
+    /// the visitor with the most, so that a flood does not lock out other visitors.
     pub(super) fn make_room(
         &mut self,
         payer: Payer,

@@ -66,7 +66,8 @@ pub struct DeliveryRequest {
 
 /// Client for one kind of deliveries, with connections and slots of its own.
 ///
-/// Invariant: slow endpoints delay no others. They have their own pool.
+/// Invariant: endpoints whose last request was slow or has failed use a separate pool. Otherwise they would
+/// hold the slots until their timeouts, and delay the deliveries to working endpoints.
 pub struct DeliveryClient {
     usual: Route,
     /// The route for the exceptions of the proxy.

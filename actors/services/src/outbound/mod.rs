@@ -175,8 +175,10 @@ impl Outbound {
 
     /// Returns the source by which the URL of an organization's identity provider is judged.
     ///
-    /// Decision: on a development server, a provider on loopback counts as the backend's. No web page can set one:
-    /// that needs a setup link, or an owner with a verified email address and the feature `sso`.
+    /// Decision: a development server trusts a provider on loopback as if the backend had set it, so that
+    /// developers can test single sign-on locally. A malicious web page cannot use this to reach local ports:
+    /// setting a provider needs a setup link, or an owner with a verified email address and the feature
+    /// `sso`.
     pub fn provider_source(&self, url: &str, source: UrlSource) -> UrlSource {
         let is_local = Url::parse(url).is_ok_and(|url| is_loopback(&url));
         if self.settings.allows_local_providers && is_local { UrlSource::Server } else { source }

@@ -1,7 +1,7 @@
 //! The way of a call through the network: the addresses that it may reach, and the proxy.
 //!
-//! Invariant: a direct connection uses the addresses that were checked, so a name cannot change between check and
-//! call (DNS rebinding).
+//! Invariant: a direct connection uses the IP addresses that were checked. With a second lookup, a name could
+//! resolve to a public address for the check, and to an internal one for the call (DNS rebinding).
 
 use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
@@ -132,8 +132,9 @@ impl OutboundSettings {
 
     /// Checks the name of a request that the proxy will carry. The proxy resolves names itself.
     ///
-    /// Invariant: a name that changes after the check leads no request to another server. For `http`, the proxy receives
-    /// the checked address. For `https`, it receives the name, and the server needs a certificate for that name.
+    /// Invariant: a DNS record that changes after the check cannot lead the request to an internal server.
+    /// For `http`, the proxy receives the checked IP address. For `https`, it receives the name, and the
+    /// server needs a certificate for that name.
     pub(super) async fn check_for_proxy(
         &self,
         request: &mut reqwest::Request,

@@ -1,6 +1,7 @@
 //! A connection that ends after a fixed number of received bytes.
 //!
-//! Decision: `lettre` limits each reply, to 100 kB. A tenant's server has a lower limit, for the whole connection.
+//! Decision: the limit covers the whole connection, because a tenant can configure any mail server, also a
+//! hostile one. `lettre` limits only each single reply, to 100 kB.
 
 #![expect(
     deprecated,

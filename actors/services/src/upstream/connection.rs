@@ -79,7 +79,9 @@ impl Provider {
 
     /// The source of a URL that is called for the provider.
     ///
-    /// Invariant: a server sets only the issuer of a connection. The organization writes its discovery document.
+    /// Invariant: if the backend has set the issuer of a connection, only URLs with the issuer's origin share
+    /// that trust. The organization controls the discovery document, and could otherwise point its
+    /// `token_endpoint` at a service in `outbound.allowed_networks`.
     pub(super) fn source_of(&self, url: &str) -> UrlSource {
         let origin = |url: &str| Url::parse(url).map(|url| url.origin());
         let is_of_issuer =

@@ -68,7 +68,9 @@ pub struct IssuerDocuments {
 
 /// The owner of a provider, its issuer with the source, and true if the operator has configured it.
 ///
-/// Invariant: owners share no entry. None of them can use up the refreshes of another, or read a private issuer.
+/// Invariant: tenants and organizations share no cache entry, even for the same issuer. Otherwise one could
+/// use up another's limit of key refreshes, or read the cached documents of an internal issuer that it may
+/// not call.
 type Key = (TenantNumber, Option<OrganizationId>, String, UrlSource, bool);
 
 /// Cached documents of the issuers in use.

@@ -1,6 +1,7 @@
 //! Exchange of a code or a refresh token for tokens (RFC 6749 §4.1.3 and §6, RFC 7636 §4.5).
 //!
-//! Decision: `oauth2` accepts only responses that follow the RFC. [`TokenEndpoint`] converts those of providers first.
+//! Decision: [`TokenEndpoint`] normalizes each response before `oauth2` parses it. That crate accepts only
+//! responses that follow the RFC, but some providers send errors with status 200, or scopes as a list.
 
 use std::time::Duration;
 

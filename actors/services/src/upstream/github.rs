@@ -102,7 +102,8 @@ pub async fn account(
 
 /// Reads pages of addresses until one contains the primary address. Without the scope, the API returns none.
 ///
-/// Decision: the URL in `Link` is not used, so the token reaches no other server.
+/// Decision: the URL of the next page is built here, and not taken from the `Link` header. That header could
+/// name another server, which would then receive the user's access token.
 async fn primary_email(
     upstream: &UpstreamClient,
     provider: &Provider,

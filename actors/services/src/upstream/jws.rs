@@ -1,7 +1,7 @@
 //! Signatures of providers (RFC 7515) and their published keys (RFC 7517).
 //!
-//! Decision: keys and claims are parsed one by one. A value with an unexpected form that is not
-//! needed never prevents a login.
+//! Decision: keys and claims are parsed one by one. Otherwise a single unused value, such as a key of an
+//! unknown type in the provider's key set, would fail every login.
 
 use jsonwebtoken::{Algorithm, DecodingKey};
 use serde_json::{Map, Value};

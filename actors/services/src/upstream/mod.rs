@@ -266,8 +266,9 @@ impl UpstreamClient {
 
     /// Runs the requests of one operation in one slot, with a timeout.
     ///
-    /// Invariant: the slot is acquired before the lock of an issuer's documents. A party that waits for a slot therefore
-    /// delays no other party with the same issuer.
+    /// Invariant: the slot is acquired before the lock on an issuer's cached documents. In the opposite
+    /// order, a request that waits for a slot would hold the lock, and block all other logins with that
+    /// issuer.
     async fn converse<T>(
         &self,
         payer: Payer,
