@@ -177,8 +177,10 @@ pub enum ExternalPassword {
 
 /// The LDAP directories of tenants. They come before a [`PasswordVerifier`].
 ///
-/// Decision: they apply the lockout themselves, because only a search finds the counter of a name. A wrong password is
-/// [`InvalidCredentials`](janua_state::frame::command::Rejection::InvalidCredentials), and is counted already.
+/// Decision: an implementation applies the lockout itself, because only its LDAP search shows which account a
+/// login name belongs to. A wrong password returns
+/// [`InvalidCredentials`](janua_state::frame::command::Rejection::InvalidCredentials), and the caller must
+/// not count it again.
 pub trait Directory: Send + Sync {
     /// True if the tenant has an enabled connection.
     fn is_in_use(&self, view: &View<'_>) -> Result<bool, StorageError>;

@@ -1,6 +1,7 @@
 //! Reports about the external systems that a tenant depends on.
 //!
-//! Invariant: a working dependency causes no write, and a lasting failure causes one in a minute.
+//! Invariant: a dependency that keeps working causes no write, and one that keeps failing causes one per
+//! minute. Otherwise each failed call during an outage would add an entry to the Raft log.
 
 use std::time::Duration;
 

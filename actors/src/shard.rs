@@ -160,9 +160,11 @@ impl ShardHandle {
         })
     }
 
-    /// Fails during the epoch change of the shard.
+    /// Fails during the epoch change of the shard, which follows a restore or a recovery.
     ///
-    /// Invariant: on a node that serves, an epoch change begins only with a new term. So one check covers a term.
+    /// Invariant: on a running node, an epoch change begins only with a new Raft term. One check in each term
+    /// is therefore enough. A change that began within a term would go unnoticed, and the shard would keep
+    /// serving.
     pub(crate) fn require_no_epoch_change(&self, records: &View) -> Result<(), RequestError> {
         let term = records.term();
         if term != self.1.checked_term.load(Ordering::Acquire) {

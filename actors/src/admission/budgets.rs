@@ -4,7 +4,8 @@
 //! The backend has budgets only while space is short: for changes that of a user, and in the state `full` for logins that of
 //! a network.
 //!
-//! Decision: the counters are in the memory of the leader. A change of the leader may refill them.
+//! Decision: the counters are only in the memory of the leader, so counting writes nothing to the log. The
+//! price is that a restart or a new leader refills the budgets.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,7 @@
 //! Cost of commands: the expected time of `apply`, from measurements of similar commands.
 //!
-//! Decision: each tenant has its own estimates. The cost depends on its data, and no tenant sets a value for the others.
+//! Decision: each tenant has its own estimates, because the cost of a command depends on the tenant's data.
+//! With shared estimates, the slow commands of one large tenant would throttle all others.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

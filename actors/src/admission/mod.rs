@@ -1,7 +1,9 @@
 //! Admission of commands to the log. Each command passes the actor of its tenant, which owns the tenant's [`WriteQueue`].
 //! The tenants of a shard share one [`Capacity`], and the actor charges each command to the [`Budgets`] of its payer.
 //!
-//! Invariant: there is no other way to the log. `ShardHandle::write` needs a [`Grant`], which only a queue can obtain.
+//! Invariant: no command of a tenant bypasses admission: `ShardHandle::write` needs a [`Grant`], which only a
+//! queue can obtain. Entries cannot be reordered once they are in the log, so an import that skipped the
+//! queue would delay the logins of every tenant in the shard.
 
 mod budgets;
 mod capacity;

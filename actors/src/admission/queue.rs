@@ -1,6 +1,8 @@
 //! Waiting commands of one tenant, and those in flight. They are state of the tenant's actor; no function here waits.
 //!
-//! Invariant: a command holds its grant until its outcome is known, whatever happens to its client or to the actor.
+//! Invariant: a command holds its grant (its share of the shard's capacity) until its outcome is known, even
+//! if its client disconnects or the actor fails. The entry is applied anyway, so a client could otherwise
+//! exceed its share by cancelling each request.
 //!
 //! Invariant: a cancelled command is not admitted. A late first attempt could otherwise undo a change that followed its
 //! retry.
@@ -208,8 +210,9 @@ async fn write(
 
 /// Updates a proposal that has waited.
 ///
-/// Invariant: a wait extends no credential. `apply` verifies all but the role of an administrator, at the time of the
-/// proposal. A time that is ahead remains, so that the shard rejects it.
+/// Invariant: time in the queue does not extend a credential. `apply` checks sessions and keys at the time of
+/// the proposal, so the old time would let a session pass that has expired meanwhile. `apply` cannot check an
+/// administrator's role, so that happens here. A time in the future stays, so that the shard rejects it.
 async fn renew(node: &Arc<LocalNode>, proposal: &mut Proposal) -> Result<(), RequestError> {
     if let Principal::Administrator { id, role, .. } = proposal.authorization.principal {
         Box::pin(node.require_role(id, role, proposal.tenant)).await?;

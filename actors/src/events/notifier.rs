@@ -36,7 +36,8 @@ pub struct Subscription {
 impl EventNotifier {
     /// Subscribes to the events of an organization or, without one, to all events of the tenant.
     ///
-    /// Invariant: a subscriber subscribes before it reads. It therefore misses no event.
+    /// Invariant: the caller subscribes before it reads the events. In the opposite order, an event between
+    /// the two steps would send no notification, and stay undelivered until the next one.
     pub fn subscribe(
         &self,
         tenant: TenantNumber,

@@ -1,7 +1,8 @@
 //! Limits for open event streams and session streams. Each node counts those that it serves.
 //!
-//! Invariant: a stream opens only while its holder leaves places for others. Of an idle node, the users of a tenant
-//! receive three quarters, and one user or key three sevenths.
+//! Invariant: a stream opens only while its user or key leaves room for others. Streams last for hours, so
+//! one tenant could otherwise take all that the node allows. On an idle node, the users of a tenant can take
+//! three quarters, and one user or key three sevenths.
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -205,8 +205,9 @@ impl EventStream {
 
     /// Reads the next events.
     ///
-    /// Invariant: the authorization is verified after the read. A stream therefore delivers no event that is later than
-    /// the end of its session, its API key or the signing key of its token.
+    /// Invariant: the authorization is verified after the read. In the opposite order, the session, API key
+    /// or signing key could be revoked between the two steps, and the stream would deliver events from after
+    /// the revocation.
     fn read(&mut self) -> Result<EventBatch, RequestError> {
         let records = self.node.shards.of(self.request.tenant).follow()?;
         let view = View::new(&records, self.request.tenant);

@@ -1,6 +1,7 @@
 //! Time limits that follow the round trip to another node, which the storage engine measures.
 //!
-//! Decision: each limit is a constant for a local network, plus a number of round trips.
+//! Decision: each limit is a constant for a local network, plus a number of round trips. A fixed limit would
+//! either expire between distant regions, or detect failures late on a local network.
 
 use std::time::Duration;
 

@@ -1,9 +1,12 @@
 //! Sessions with other nodes: ractor_cluster over streams that are already encrypted and
 //! authenticated.
 //!
-//! Decision: of two nodes, the one with the greater id connects, and reconnects when the link
-//! breaks. ractor_cluster requires its own listener. That listener is bound to the loopback
-//! interface and has no certificate, so that no handshake with it can succeed.
+//! Decision: of two nodes, only the one with the greater id connects and reconnects, so that a pair has one
+//! session.
+//!
+//! ractor_cluster requires a listener of its own, which would bypass the authentication of nodes. It is
+//! therefore bound to the loopback interface and has no certificate, so that no handshake with it can
+//! succeed.
 
 use std::collections::{HashMap, HashSet};
 use std::io;

@@ -14,7 +14,8 @@ use crate::tokens::SignatureJob;
 impl SignatureJob {
     /// Returns the signature of the node that received the request; `None` if this node has to sign.
     ///
-    /// Decision: this node signs after any failure. The request may have used up a code already.
+    /// Decision: if the other node fails for any reason, this node signs instead of returning an error. The
+    /// request may already have used up a single-use code, so the client could not retry it.
     pub(crate) async fn run_at_receiving_node(
         &self,
         node: &LocalNode,

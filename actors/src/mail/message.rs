@@ -246,7 +246,9 @@ impl TenantRef {
 
     /// Creates a link to a page.
     ///
-    /// Decision: links start with the configured URL, never with the host name of a request.
+    /// Decision: links start with the configured URL, never with the `Host` header. Otherwise an attacker
+    /// could request a password reset with a forged header, and the victim's link would lead to the
+    /// attacker's server.
     pub fn link(&self, page: &str, query: &[(&str, &str)]) -> String {
         let mut link = format!("{}{page}", self.urls().links);
         for (number, (name, value)) in query.iter().enumerate() {

@@ -105,7 +105,8 @@ pub(crate) fn check(settings: &Mail) -> Result<(), RequestError> {
 impl LocalNode {
     /// Checks that a principal may choose a sender for a tenant.
     ///
-    /// Invariant: all tenants share the mail server, so only an operator chooses another domain than the deployment's.
+    /// Invariant: only an operator chooses a sender outside the deployment's domain. All tenants share the
+    /// mail server, so one tenant could otherwise send mail in the name of another.
     pub fn authorize_sender(&self, principal: Principal, from: &str) -> Result<(), RequestError> {
         let is_operator = matches!(
             principal,

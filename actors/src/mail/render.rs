@@ -186,7 +186,8 @@ pub(super) fn render_with_list(
 
 /// Returns name and address of a member who invites.
 ///
-/// Decision: anybody can register any address, so it appears only if the member has verified it.
+/// Decision: the email address appears only if the member has verified it. Otherwise anyone could register
+/// the address of a company's director, and send invitations in that name.
 pub fn sender_text(user: &User) -> Option<String> {
     let name = Some(user.profile.full_name()).filter(|name| is_plainly_a_name(name));
     let email = user.is_verified().then(|| user.profile.login_name().to_owned());

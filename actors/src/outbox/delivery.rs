@@ -75,8 +75,9 @@ impl Deliveries {
         if message.expires <= self.node.clock.now() {
             return DeliveryResult::Gone;
         }
-        // Invariant: the same settings select the receiver and the sender. The shared server never receives a sender
-        // that was chosen for the tenant's own one.
+        // Invariant: one read of the settings selects both the mail server and the sender address. A tenant
+        // may choose any sender for its own server. With two reads, a change in between could send that
+        // address through the shared server.
         let cached = match tenant.cached().await {
             // It must not occupy a place in the queue. The end of the pause adds it again.
             Ok(cached) if cached.suspension.is_some() || cached.is_paused => {

@@ -1,6 +1,7 @@
 //! Messages for one receiver, and the policy for retries.
 //!
-//! Decision: the number of attempts is not recorded. After a leader change, the new leader tries at once.
+//! Decision: attempts are counted only in memory, so a failed one writes nothing to the log. After a leader
+//! change, the delays start again, and the new leader tries at once.
 
 use std::collections::hash_map::Entry::Vacant;
 use std::collections::{BTreeSet, HashMap};
@@ -97,7 +98,8 @@ impl Queue {
 
     /// Ends a successful attempt.
     ///
-    /// Decision: the other messages keep their delays. A reply does not reliably say whether it concerns one recipient.
+    /// Decision: the other messages keep their delays, because their failures may concern only their
+    /// recipients. Otherwise every delivered mail would repeat all deferred ones.
     pub fn succeed(&mut self, message: MessageAddress) {
         self.remove(message);
         self.is_failing = false;

@@ -202,8 +202,9 @@ impl State {
 
     /// Logs a mail that was stored instead of sent.
     ///
-    /// Invariant: the log contains a link only if no mail is sent and the cluster has a loopback
-    /// address. In any other deployment, the link is a secret. The link of an administrator always is one.
+    /// Invariant: a mail's link is logged only if no mail is sent and the cluster has a loopback address, as
+    /// in development. Anywhere else, a reader of the log could take over accounts with reset links. The link
+    /// of an administrator is never logged.
     async fn log_stored_mail(&self, message: MessageAddress) {
         if !self.leads(message.tenant) {
             return;

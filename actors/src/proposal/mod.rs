@@ -103,8 +103,9 @@ impl TenantRef {
     /// Proposes a command that records a failed attempt, while the request is being prepared. Returns the
     /// rejection that the client receives.
     ///
-    /// Invariant: neither a full queue nor a budget rejects the command. A client could otherwise guess without a count.
-    /// The caller therefore calls [`Self::require_room_for_login`] first.
+    /// Invariant: neither a full queue nor a write budget rejects this command. Otherwise an attacker could
+    /// use up the budget, and then guess passwords without a lockout. The caller checks those limits before
+    /// the guess, with [`Self::require_room_for_login`].
     pub async fn record_failure<C: Command>(&self, context: &Context, command: &C) -> RequestError {
         let submit = async {
             let first = FirstAttempt {

@@ -1,6 +1,8 @@
 //! Proposals that the setting `botProtection` covers.
 //!
-//! Decision: the leader demands a proof as it applies a rate limit, before any work and without a write. `apply` spends it.
+//! Decision: the leader checks the proof of work before it prepares the command, so a bot without a proof
+//! causes no hashing and no write. `apply` marks the proof as spent, so that parallel requests cannot share
+//! one.
 
 use std::collections::VecDeque;
 use std::time::Duration;

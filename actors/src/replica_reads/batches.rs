@@ -2,7 +2,9 @@
 //! and the requests that arrive meanwhile share the next one. Messages to a distant leader overlap,
 //! so that a request does not wait for a second round trip.
 //!
-//! Invariant: a request receives the reply to a message that was sent after its arrival.
+//! Invariant: a request uses only the reply to a message that was sent after its arrival. The commit position
+//! in an earlier reply could lack a logout that had already returned, and the replica would accept the
+//! session.
 //!
 //! Decision: a message costs the leader as much as several local requests, so a busy replica fills
 //! it. After a reply it waits briefly for as many requests as were in progress. A single client

@@ -48,8 +48,8 @@ impl Runtime {
     /// Answers the message of a replica. `judge` passes a count to the rate limits and returns their
     /// verdict.
     ///
-    /// Invariant: a node that cannot answer counts nothing, because the replica then forwards the
-    /// requests.
+    /// Invariant: the rate limits are charged only after the read index has succeeded. After a failure the
+    /// replica forwards its requests, which would otherwise count twice.
     pub async fn answer_read_index(
         &self,
         message: &[u8],

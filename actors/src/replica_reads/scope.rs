@@ -2,8 +2,9 @@
 //! parameter for it. Within it, the shard returns the records of the replica, the clock returns the leader's
 //! time, and activity is reported to the leader.
 //!
-//! Invariant: whatever needs the leader marks the scope: each proposal, and each use of the leader's memory. The request
-//! is then forwarded, even if its handler has ignored the error. No write on the side can therefore get lost.
+//! Invariant: each proposal, and each use of the leader's memory, marks the scope, and a marked request is
+//! forwarded to the leader. Returning an error is not enough: a handler may ignore the failure of a
+//! best-effort write, and that write would then never happen.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -91,8 +92,8 @@ impl TenantRef {
     /// Passes the activity of an accepted session to the leader, which may be this node. Returns
     /// false if it is dropped.
     ///
-    /// Invariant: a replica reports no activity from records that may be stale. The session was
-    /// therefore valid at the time of its activity.
+    /// Invariant: a replica reports activity only after it has reached the leader's commit position. Before
+    /// that, its records may be stale, and it could report activity for a session that has already ended.
     pub(crate) fn report_activity(&self, activity: Activity) -> bool {
         dependencies::forbid_reuse();
         if !covers(self.shard().id()) {

@@ -1,6 +1,6 @@
 //! Authority of administrators. An extension has their accounts, and registers them as [`Administrators`].
 //!
-//! Invariant: without that extension, each check of an administrator fails.
+//! Without that extension, no request is accepted as an administrator's.
 
 use std::sync::Arc;
 
@@ -81,7 +81,9 @@ pub trait Administrators: Send + Sync {
 impl Runtime {
     /// Returns the tenant `console`: the records of the cluster, with its audit log.
     ///
-    /// Invariant: this is the only way to it. No id, key or token finds it.
+    /// Invariant: only this function returns that tenant; a lookup by id, key or token never finds it.
+    /// Otherwise the endpoints for ordinary tenants could be used on the records of the cluster and its
+    /// administrators.
     pub async fn cluster_tenant(&self) -> Result<TenantRef, RequestError> {
         let tenant = self.tenant_or_console(TenantNumber::CLUSTER).await?;
         tenant.ok_or_else(|| RequestError::unavailable("the console does not exist"))

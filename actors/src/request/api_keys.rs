@@ -68,10 +68,11 @@ impl Runtime {
         }
     }
 
-    /// Finds the tenant of a given key, according to this node's replica.
+    /// Finds the tenant of a key that a configuration has supplied, according to this node's replica.
     ///
-    /// Invariant: a key that contains a tenant number receives its route with the cluster's record,
-    /// or never. So every replica that has this record has all such routes.
+    /// Invariant: a supplied key that seems to contain a tenant number gets its route (the record that maps
+    /// it to its tenant) only when the cluster is founded. Any replica with the `Cluster` record has these
+    /// routes, so such a key can be rejected without a request to the leader of shard 0.
     async fn replica_route(&self, secret: &Secret) -> Result<Option<TenantNumber>, RequestError> {
         let hash = secret.hash();
         if let Ok(records) = self.node().shards.of(TenantNumber::CLUSTER).follow() {
@@ -105,10 +106,11 @@ impl Runtime {
 }
 
 impl LocalNode {
-    /// Finds the tenant of a given key in this node's replica, which may lack a new route.
+    /// Finds the tenant of a supplied key in this node's replica, which may lack a new route.
     ///
-    /// Decision: the caller leads the shard of a tenant, and another node may lead shard 0. The command that adds the
-    /// route rejects a key that is taken.
+    /// Decision: this reads the local replica, because the caller leads the tenant's shard, but perhaps not
+    /// shard 0. A stale result is safe: the command that adds the route rejects a key that another tenant
+    /// has.
     pub fn replica_key_route(&self, key: SecretHash) -> Result<Option<TenantNumber>, RequestError> {
         let Ok(records) = self.shards.of(TenantNumber::CLUSTER).follow() else { return Ok(None) };
         Ok(View::new(&records, TenantNumber::CLUSTER).key_route(key)?)

@@ -73,7 +73,8 @@ pub struct Operation {
 impl Operation {
     /// Returns the key of the recorded outcome.
     ///
-    /// Decision: the key is no hash, so that the outcomes of consecutive requests are stored together.
+    /// Decision: the key is not hashed, so that the outcomes of consecutive requests are neighbours in the
+    /// database. With random keys, each outcome would rewrite another page.
     pub fn key(self) -> [u8; 32] {
         let mut key = [0; 32];
         key[8..].copy_from_slice(

@@ -1,7 +1,8 @@
-//! The payer of the current request.
+//! The payer of the current request: the party whose limits and budgets it counts against.
 //!
-//! Invariant: the sender of a request pays for its work, not the organization or client that the request names. The
-//! pipeline stores the payer in the task, so that no use case can choose another one.
+//! Invariant: the sender of a request pays for its work, not the organization or client that the request
+//! names. Otherwise anyone could use up an organization's limits by naming it. The pipeline stores the payer
+//! in the task, so that no use case can choose another one.
 
 use std::cell::Cell;
 
@@ -86,7 +87,11 @@ impl LocalNode {
         }
     }
 
-    /// Invariant: neither an impersonator nor the organization of a restricted session uses the budget of the account.
+    /// Returns the payer for the commands of a session.
+    ///
+    /// Invariant: an impersonation is charged to the backend, and a session that is restricted to an
+    /// organization has a budget under that organization. Otherwise a support agent, or an organization that
+    /// signs in a guest, could use up the user's own budget and block their changes.
     fn payer_of_session(&self, tenant: TenantNumber, user: UserId, id: SessionId) -> Option<Payer> {
         let records = self.shards.of(tenant).follow().ok()?;
         let view = View::new(&records, tenant);

@@ -163,7 +163,9 @@ impl Run {
 
     /// The current run, if it reads a shard at this node's replica once another node leads.
     ///
-    /// Decision: this begins before the first effect. A handler may turn any failed read into a refusal, such as "invalid token".
+    /// Decision: the switch to the replica also applies before the run's first effect. If the read failed
+    /// instead, a handler could report that as a rejection such as "invalid token", although only the leader
+    /// has changed.
     pub(crate) fn reading(shard: ShardId) -> Option<Self> {
         let has_entered =
             |run: &Self| run.0.tenants.lock().values().any(|stay| stay.mailbox.shard.id() == shard);

@@ -24,7 +24,8 @@ impl TenantRef {
 impl Runtime {
     /// True if an unused code or temporary token continues a login through a connection.
     ///
-    /// Decision: this reads the local replica. A request that names no tenant is counted before it reaches its leader.
+    /// Decision: this reads the local replica, because the result selects the rate limit. A request that
+    /// names no tenant is counted on the node that receives it, before it is forwarded to the leader.
     pub fn is_of_connection(&self, token: &Secret, purpose: Purpose) -> Result<bool, RequestError> {
         let Some(tenant) = token.tenant(purpose) else { return Ok(false) };
         let node = self.node();

@@ -1,10 +1,11 @@
 //! The hosts of tenants, from this node's replica of shard 0.
 //!
-//! Invariant: a node uses its replica for [`LEASE`] after it has requested the commit position of shard 0. A change of a
-//! host returns only after that time, so every later request finds it.
+//! Invariant: a node relies on its replica for only [`LEASE`] after it has requested the commit position of
+//! shard 0, and a change of a host waits that long before it returns. Otherwise a request right after the
+//! change could reach a node that still routes by the old host.
 //!
-//! Decision: a node that reaches no leader of shard 0 continues with its replica. The tenants of other shards then stay
-//! available.
+//! Decision: a node that reaches no leader of shard 0 continues with its replica, although it may be stale.
+//! Otherwise an outage of shard 0 would also stop the tenants of all other shards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

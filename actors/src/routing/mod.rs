@@ -3,9 +3,10 @@
 //! number, so finding the shard is cheap. Everything else is looked up in this node's replica of
 //! the cluster's records.
 //!
-//! Decision: a replica may be stale. A record that it has is sufficient for routing; only the
-//! leader of shard 0 can confirm that a record is missing. Only the leader of the tenant's own
-//! shard validates tenants, sessions and keys, or a replica at its commit position (`replica_reads`).
+//! Decision: routing uses a record of the local replica, although it may be stale. That is safe, because the
+//! tenant's shard validates the tenant, session or key again, at its commit position. Only the leader of
+//! shard 0 can confirm that a record is missing. Otherwise a tenant that was just created could be reported
+//! as unknown.
 
 pub mod hosts;
 mod issuer;

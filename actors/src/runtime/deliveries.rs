@@ -1,7 +1,8 @@
 //! The pause of deliveries: of the cluster after a restore, of a restored copy, and of a suspended tenant.
 //!
-//! Invariant: every sender that acts for a tenant checks the pause before each request. These are the senders of mails
-//! and text messages, and those of extensions. Their work waits, and no attempt is counted.
+//! Invariant: every sender that acts for a tenant (mail, text messages, extensions) checks the pause before
+//! each request. Otherwise a cluster that was restored for a drill would send signed webhooks to the
+//! production receivers. Paused work waits, and no attempt is counted.
 
 use std::time::Duration;
 
@@ -46,8 +47,11 @@ impl LocalNode {
         }
     }
 
-    /// Invariant: a restore starts the pause before it replaces the id of the cluster. A replica with the present id
-    /// therefore has the pause, even if it is still catching up.
+    /// True if this node's replica shows that the cluster is not paused.
+    ///
+    /// Invariant: a restore starts the pause before it replaces the id of the cluster, so a replica with the
+    /// current id has the pause. Without the comparison of the ids, a replica that is still catching up would
+    /// find no pause yet, and send.
     pub(crate) fn may_deliver(&self) -> Result<bool, RequestError> {
         let records = self.shards.of(TenantNumber::CLUSTER).follow()?;
         let view = View::new(&records, TenantNumber::CLUSTER);

@@ -119,8 +119,9 @@ impl TenantRef {
 
     /// Creates the cookie of a login.
     ///
-    /// Decision: the cookie of a sliding session has the longest lifetime, because an application extends the session
-    /// without a request of the browser.
+    /// Decision: the cookie of a sliding session has the maximum lifetime. An application can extend the
+    /// session without a request from the browser, so a shorter cookie would expire while its session is
+    /// still valid.
     pub async fn session_cookie(
         &self,
         user: UserId,

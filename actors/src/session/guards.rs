@@ -1,7 +1,7 @@
 //! The questions that the guard of an application asks about a session, besides its permissions.
 //!
-//! Invariant: the SDKs and the library receive their answers from these rules, so a guard admits the same people in each
-//! framework.
+//! Invariant: the SDKs and the library implement none of these rules themselves. Otherwise the same guard
+//! could admit a person in one framework and reject them in another.
 
 use janua_state::identity::organizations::Organization;
 

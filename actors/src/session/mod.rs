@@ -52,8 +52,8 @@ pub struct ActiveSession {
 impl TenantRef {
     /// Returns the session and its user, if the session is valid now.
     ///
-    /// Invariant: each call reads the current records. It therefore never accepts a session that was revoked by an
-    /// earlier, answered request.
+    /// Invariant: each call reads the current records, with a linearizable read. Otherwise a session could
+    /// still be accepted after its logout or revocation has returned.
     pub async fn check(
         &self,
         user: UserId,
@@ -108,8 +108,8 @@ impl TenantRef {
 
     /// Writes the first activity after a pause, for a session with an idle timeout.
     ///
-    /// Invariant: a timeout never elapses early, although a change of the leader drops buffered activity. An elapsed
-    /// timeout is committed before it is reported, so that no buffered activity revokes it.
+    /// Invariant: this activity is committed, and not buffered. A leader change drops the buffer, and the
+    /// session would then time out early although it was just used.
     async fn commit_activity(&self, activity: Activity) -> Result<ActiveSession, RequestError> {
         let Activity { user, session, .. } = activity;
         self.propose(&Context::system(), RecordActivity { activity: vec![activity] }).await?;
@@ -118,7 +118,8 @@ impl TenantRef {
 
     /// Ends a session that has expired, or that its application denies.
     ///
-    /// Invariant: the end is committed before it is reported, so that no node treats the session as valid afterwards.
+    /// Invariant: the end is committed before it is reported. Otherwise buffered activity, or a new leader
+    /// whose clock is behind, could revive a session after its client was told that it has expired.
     async fn end_session(
         &self,
         user: UserId,

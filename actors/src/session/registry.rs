@@ -1,6 +1,7 @@
 //! The session actors of a node: their start on demand, and the limits of their number.
 //!
-//! Invariant: no request fails for lack of an actor. Without one, it does the same work with more proposals or a delay.
+//! Invariant: a session actor is only an optimization. Without one, a request does the same work with more
+//! proposals or a delay. Otherwise refreshes would fail as soon as the node reaches its limit of actors.
 
 use std::sync::Arc;
 use std::time::Duration;

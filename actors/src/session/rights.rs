@@ -42,7 +42,8 @@ pub struct SessionRights {
 impl TenantRef {
     /// Authenticates the session of a refresh token for an authenticated server, and rotates nothing.
     ///
-    /// Decision: a confidential client needs no rotation (RFC 9700 §4.14.2).
+    /// Decision: the token is not rotated, because the server also authenticates with its own credential. RFC
+    /// 9700 §4.14.2 requires rotation only for public clients.
     ///
     /// # Errors
     /// `TokenUsed` as for a refresh, which also ends the session, and the rejections of an ended session.
@@ -88,7 +89,9 @@ impl TenantRef {
 impl SessionCaller {
     /// Returns all rights of the session for a request from this IP address.
     ///
-    /// Invariant: with a `named` organization, the rights are of that one or of none. The application selects its data by it.
+    /// Invariant: with a `named` organization, the result has the rights in that organization or in none,
+    /// never in a fallback. The application selects its data by `named`, so an owner of another organization
+    /// would otherwise act as an owner of this one.
     ///
     /// Invariant: the new token expires no later than a presented access token. Otherwise its thief could renew it for ever.
     ///
@@ -124,9 +127,11 @@ impl SessionCaller {
 
     /// Compares the caller's access token with the one that a refresh from this IP address would issue.
     ///
-    /// Invariant: a replacement expires no later than the presented token. Only a refresh token extends access.
+    /// Invariant: a replacement expires no later than the presented token. Otherwise the thief of an access
+    /// token could keep extending it without the refresh token.
     ///
-    /// Decision: a change does not rotate the refresh token. So replicas answer, and older cookies stay valid.
+    /// Decision: a replacement does not rotate the refresh token. A rotation is a write, so replicas could
+    /// not answer this request, and it would make the session's older cookies invalid.
     ///
     /// # Errors
     /// The rejections of a refresh by the rules for logins, and by those of a restricted session's organization.

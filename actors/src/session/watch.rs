@@ -76,7 +76,8 @@ pub struct SessionWatch {
 impl TenantRef {
     /// Reads the state of a session, and ends it if its time is over.
     ///
-    /// Invariant: an expiry is committed before it is reported.
+    /// Invariant: an expiry is committed before it is reported. Otherwise a concurrent request could still
+    /// extend the session after its watchers were told that it has ended.
     pub(super) async fn lifetime(
         &self,
         user: UserId,

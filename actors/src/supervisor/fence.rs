@@ -2,8 +2,9 @@
 //! node stops leading the shard, or leads it in a later term. Their state is dropped, and the next
 //! request for a tenant starts a new actor.
 //!
-//! Invariant: an actor uses its state only with a lease that was obtained afterwards. An actor that
-//! is stopped late has therefore returned nothing outdated.
+//! Invariant: the state of an actor is used only with a lease check that follows it. Actors stop a little
+//! after the loss of leadership, and could otherwise answer from state that the new leader has already
+//! changed.
 
 use std::sync::Weak;
 

@@ -124,7 +124,8 @@ impl Actor for Supervisor {
         (node, is_offline): (Arc<LocalNode>, bool),
     ) -> Result<State, ActorProcessingErr> {
         node.mailboxes.supervisor.get_or_init(|| myself.clone());
-        // Invariant: an offline node sends nothing. Its directory may be a copy of a cluster that still serves.
+        // Invariant: an offline node sends nothing. Its directory may be a copy of a cluster that still
+        // serves, so users would receive its mails and webhooks twice.
         let mut extensions = HashMap::new();
         if !is_offline {
             start_outbox_sender(&node, &myself).await?;

@@ -142,8 +142,8 @@ impl NextExpiry {
 
 /// Detects jumps of the clock.
 ///
-/// Invariant: after a jump, idempotency records remain for as long as earlier requests may be
-/// retried. The jump may make all of them appear expired at once.
+/// Invariant: after a jump, idempotency records remain for as long as earlier requests may be retried. A jump
+/// forward can make all of them appear expired, and a retry would then run its command a second time.
 struct ClockJumpDetector {
     /// The last reading of the clock, and its monotonic time.
     read: (Timestamp, Instant),

@@ -2,8 +2,9 @@
 //! do registrations of one address. Login attempts for one address run in parallel, up to the
 //! number that may still fail.
 //!
-//! Invariant: the senders that wait for a key take turns, and each has its own places. A stranger who names the key of
-//! another person therefore causes no rejection of that person.
+//! Invariant: the senders that wait for a key take turns, and each has its own limit of waiting requests.
+//! With one shared queue, an attacker could fill it with logins for a victim's address, and the victim's own
+//! login would be rejected.
 
 use std::collections::{HashMap, VecDeque};
 use std::time::Duration;

@@ -75,7 +75,9 @@ pub async fn remove(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), R
 
 /// Does a request's share of [`remove`]. Returns true if nothing remains to do.
 ///
-/// Invariant: the generation is read before the registry. A restore that starts after that has a higher one.
+/// Invariant: the tenant's generation is read before its mark in the registry, and the erasure applies only
+/// to that generation. A restore raises it. In the opposite order, a restore between the two reads would have
+/// its records erased.
 pub async fn remove_part(
     node: &Arc<LocalNode>,
     number: TenantNumber,

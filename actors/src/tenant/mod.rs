@@ -156,7 +156,8 @@ impl TenantRef {
 
     /// The current record, settings and keys.
     ///
-    /// Invariant: the lease is checked first, and then the dependencies of the cached state.
+    /// Invariant: the lease is checked before the cached state is validated. A former leader does not see the
+    /// writes of its successor, so its cache would look valid while it has a revoked signing key.
     pub async fn cached(&self) -> Result<Arc<CachedTenant>, RequestError> {
         self.read().await?;
         self.cached_in_replica()

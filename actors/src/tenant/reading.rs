@@ -74,7 +74,8 @@ impl TenantRef {
 impl Runtime {
     /// Decodes the large body of a request when it is the turn of its sender.
     ///
-    /// Decision: bodies have a pool of their own. Anonymous clients can send them, and must delay no scan of the tenant.
+    /// Decision: large bodies are decoded in a pool of their own. Anonymous clients can send them, and could
+    /// otherwise fill the pool that the tenant needs to scan its records.
     pub async fn decode_large_body<T: Send + 'static>(
         &self,
         tenant: TenantNumber,

@@ -34,7 +34,8 @@ impl TenantRef {
         }
     }
 
-    /// Invariant: the bound holds for parallel rotations, because only one of them has the next number.
+    /// True if the tenant may have another signing key. Parallel rotations cannot exceed the limit, because
+    /// they propose the same key number, and `apply` accepts only the first.
     fn has_room_for_key(&self, cached: &CachedTenant) -> bool {
         cached.keys.count(self.0.node.clock.now()) < MAX_SIGNING_KEYS
     }

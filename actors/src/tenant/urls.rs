@@ -1,7 +1,8 @@
 //! The URLs of a tenant.
 //!
-//! Invariant: every URL of a tenant begins with one of these, and never with a host that a request names.
-//! `tests/contract/urls.rs` finds other readers of the cluster's URL.
+//! Invariant: every URL of a tenant begins with one of these, never with the host of a request. Otherwise a
+//! forged `Host` header could put an attacker's server into a mailed link or an issuer.
+//! `tests/contract/urls.rs` finds code that reads the cluster's URL directly.
 
 use std::sync::Arc;
 

@@ -17,7 +17,9 @@ impl Runtime {
 
     /// Authenticates the holder of a token whose signature this node or another one verified.
     ///
-    /// Invariant: each request checks the key in the current records. A cache or a stale replica may still verify a revoked key.
+    /// Invariant: each request checks the signing key against the current records. The signature may have
+    /// been verified by a cache or a stale replica, so tokens of a revoked key would otherwise still be
+    /// accepted.
     pub async fn caller_of_verified_token(
         &self,
         verified: VerifiedToken,

@@ -199,8 +199,9 @@ impl Keys {
 
     /// Verifies the signature of a token and returns its claims. The caller checks the expiry.
     ///
-    /// Invariant: a token is verified only with the algorithm of the key that its `kid` names (RFC
-    /// 8725 §3.1).
+    /// Invariant: a token is verified only with the algorithm of the key that its `kid` names (RFC 8725
+    /// §3.1). If the header chose it, an attacker could send `none`, or an HMAC with the public key as its
+    /// secret.
     pub fn verify(&self, token: &str, kid: &KeyId, now: Timestamp) -> Option<VerifiedToken> {
         let key = self.valid(now).find(|key| key.kid == kid.text)?;
         let token = Jwt::new(token);

@@ -116,7 +116,8 @@ impl TenantRef {
 
     /// Signs with a key of `generate_key`. If another node received the request, that node may sign.
     ///
-    /// Decision: ES256 stays on this thread, because it costs less than the transfer.
+    /// Decision: ES256 is signed on this thread, because the signature costs less than passing the job to
+    /// another thread or node.
     pub async fn sign(&self, key: &SigningKey, message: &str) -> Result<Vec<u8>, RequestError> {
         let cached = self.cached().await?;
         if key.algorithm == Algorithm::ES256 {

@@ -29,8 +29,9 @@ pub fn log_if_unrecorded(
 impl ClusterBackups<'_> {
     /// The present shards of all tenants that have moved.
     ///
-    /// Invariant: a former copy is erased only after its tenant has a new location. An unrecorded backup holds no
-    /// former copy, but has every tenant if the locations at its start and at its end are equal.
+    /// Invariant: the source shard erases a moved tenant only after shard 0 has its new location. A backup
+    /// that is not recorded cannot delay that erasure, and could miss the tenant in both shards. It is
+    /// therefore valid only if the locations at its start and at its end are equal.
     pub(super) async fn locations(self) -> Result<Vec<Location>, RequestError> {
         let first = self.node.shards.of(TenantNumber::CLUSTER);
         // A local part has every acknowledged write.

@@ -111,7 +111,8 @@ impl ClusterBackups<'_> {
     /// Prepares the chain that begins with the next backup, unless there is a usable one. The caller adds its id.
     /// If the store is ahead of the cluster, no chain is usable.
     ///
-    /// Invariant: the positions are read before those of the backup, so the first increment leaves no gap.
+    /// Invariant: the log positions of the chain are read before the backup reads the shards. In the opposite
+    /// order, a write between the two reads would be neither in the backup nor in the first increment.
     pub(super) async fn prepare_chain(
         self,
         begun: BackupStamp,
@@ -230,8 +231,9 @@ impl ClusterBackups<'_> {
 
     /// Checks that an increment can follow the files in the store. `is_own` is true if this process wrote the last one.
     ///
-    /// Decision: a bucket is not checked between the increments of one process, because each request has a price. The
-    /// inspection finds its lost files.
+    /// Decision: a bucket is not checked while the same process keeps writing the increments, because
+    /// providers charge for each request. The regular inspection (`inspection`) finds files that the bucket
+    /// has lost.
     async fn check_store(
         self,
         store: &BackupStore,
@@ -283,10 +285,12 @@ impl ClusterBackups<'_> {
 
     /// Finds the end of the increment that follows a stamp.
     ///
-    /// Invariant: a former copy is erased only after its tenant has a new location. If no location changes while the
-    /// positions are read, they have a whole copy of each tenant.
+    /// Invariant: no tenant changes its location while the positions are read. Otherwise they could lie
+    /// before the tenant's arrival in one shard and after its erasure in the other, and a restore would lose
+    /// it. The check suffices because the erasure always follows the change of the location.
     ///
-    /// Invariant: the stamp is not before the start of any backup that may lack entries up to these positions.
+    /// Invariant: the stamp is not earlier than the start of any backup that may lack entries up to these
+    /// positions. A restore skips the increments that end before its backup, and would lose those entries.
     async fn cut(self, after: BackupStamp) -> Result<Cut, Failure> {
         let first = self.node.shards.of(TenantNumber::CLUSTER);
         let read = async || -> Result<(Vec<Location>, BackupStamp), RequestError> {

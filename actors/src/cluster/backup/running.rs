@@ -76,7 +76,9 @@ impl RunningBackup {
 
     /// Returns the next chunk, or `None` after the last.
     ///
-    /// Invariant: a failed backup never returns its last chunk, so its file is not valid.
+    /// Invariant: the last chunk is withheld until the backup is known to be valid. A backup that has failed,
+    /// for example because a tenant has moved meanwhile, then leaves a truncated file that no restore
+    /// accepts.
     pub async fn next(&mut self) -> Option<Result<Vec<u8>, StorageError>> {
         let chunk = loop {
             match self.archive.next().await {

@@ -21,7 +21,9 @@ use crate::tenant::TenantRef;
 impl TenantRef {
     /// Records a backup in the tenant's audit log, and starts to write its present records.
     ///
-    /// Decision: the archive omits what a restore ends. Its holder therefore has no signing key and no mailed link.
+    /// Decision: the archive omits the records that a restore would discard anyway, such as signing keys and
+    /// queued mails with single-use links. Otherwise anyone who can decrypt the file could forge tokens, or
+    /// use those links.
     pub async fn back_up(
         &self,
         context: &Context,

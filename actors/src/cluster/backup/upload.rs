@@ -1,6 +1,8 @@
 //! One backup to the store, and the deletion of old ones after it.
 //!
-//! Invariant: only an [`Upload`] and an increment change the store, and a passive cluster starts neither.
+//! Invariant: only an [`Upload`] and an increment change the store, and a restored cluster starts neither
+//! until it is resumed. Otherwise a recovery drill would write to the production store, and `latest` would
+//! later select the backup of the drill.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! The leader's work on certificates: orders, and requests for the authority's renewal window.
 //!
-//! Invariant: an order and its key are stored before its first step, and each step follows from the order's state at
-//! the authority. The next leader therefore finishes the same order.
+//! Invariant: an order and its key are stored before its first step, and each step follows from the order's
+//! state at the authority. A new leader can then finish the same order. Starting another one would count
+//! against the authority's rate limits.
 
 use std::sync::Arc;
 use std::time::Duration;

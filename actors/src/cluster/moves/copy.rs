@@ -1,6 +1,7 @@
 //! One attempt to copy a tenant that serves: all records, then those that have changed, and the rest while it is frozen.
 //!
-//! Invariant: a changed key is taken from the list before its value is read. A later change adds it again.
+//! Invariant: a key is removed from the list of changed keys before its value is read, so that a later write
+//! adds it again. In the opposite order, a write between the two steps would never reach the target.
 
 use std::ops::ControlFlow;
 use std::pin::pin;

@@ -1,7 +1,9 @@
 //! The shards of the tenants that have moved, as far as this node knows them. Its replicas report each move: those of
 //! both shards at once, and that of shard 0 afterwards.
 //!
-//! Invariant: a route may be stale. Only the records of a shard decide whether it serves a tenant.
+//! Invariant: a route is only a hint, and may be stale. Each read and each command checks in the shard's own
+//! records that it still serves the tenant. Otherwise a node that has missed a move would use the old copy,
+//! in which a revoked session is still valid.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

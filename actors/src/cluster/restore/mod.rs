@@ -132,8 +132,9 @@ impl Restore {
 
     /// Ends the sessions of the copy. Repeated, each time with the new ticket, until it returns true.
     ///
-    /// Invariant: the client's ticket has the digest of the kept records before the copy receives any of them. Each
-    /// attempt at the handover therefore sends the same ones.
+    /// Invariant: the client's ticket has the digest of the kept records (the tenant's current API keys and
+    /// status) before the copy receives any of them. A handover that fails, for example during an election,
+    /// can then be repeated with exactly the same records, instead of ending the whole restore.
     pub async fn prepare(&mut self) -> Result<bool, RequestError> {
         if self.plan.kept.is_some() {
             return Ok(true);

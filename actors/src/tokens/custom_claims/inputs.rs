@@ -62,7 +62,8 @@ fn role_field(field: Field, roles: &[GroupRole]) -> Value {
 impl ClaimInputs<'_> {
     /// Reads the roles that the client sees.
     ///
-    /// Invariant: the roles of the client itself never reach a token of a user, also not by an exchange.
+    /// Invariant: the client's own `serviceRoles` appear only in tokens without a user, and never after a
+    /// token exchange for a user. Otherwise each user of the client would gain the privileges of its service.
     pub fn roles(&self, view: &View<'_>) -> Result<Vec<GroupRole>, StorageError> {
         let Some(id) = self.user else {
             return Ok(self

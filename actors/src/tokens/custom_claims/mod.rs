@@ -34,7 +34,8 @@ pub struct ClaimResults(Vec<(Arc<CompiledClaim>, Result<Json, String>)>);
 impl ClaimResults {
     /// Adds the claims of one target, or all of them.
     ///
-    /// Invariant: an omitted claim also removes the one that it replaces. A failed filter must not reveal all groups.
+    /// Invariant: a custom claim that fails or is null also removes the standard claim of the same name. For
+    /// example, if an expression that filters `groups` fails, the token must not fall back to all groups.
     pub fn add_to(&self, claims: &mut Map<String, Json>, target: Option<ClaimTarget>) {
         for (claim, result) in &self.0 {
             let ClaimDefinition { name, targets, .. } = &claim.definition;
@@ -156,7 +157,8 @@ impl<'a> CustomClaims<'a> {
         if let Some(variables) = inputs.read(&self.tenant.view(&records), fields)? {
             let bytes = inputs.room.unwrap_or(MAX_OUTPUT_BYTES);
             let mut budget = ClaimBudget { bytes, steps: MAX_TOTAL_STEPS };
-            // Invariant: the metadata of a user cannot displace the other claims.
+            // Invariant: claims with user input are evaluated last, because all claims share one size budget.
+            // Otherwise a user with large metadata could push the other claims out of the token.
             for has_user_input in [false, true] {
                 for (claim, result) in &mut results {
                     if claim.definition.has_user_input == has_user_input {
