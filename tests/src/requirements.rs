@@ -1,7 +1,8 @@
 //! Tools and privileges that some tests need.
 //!
-//! Invariant: a test without its requirement fails; it never returns early. Such a test has
-//! `#[ignore = "needs …"]`, so only `tests/run all` runs it.
+//! Invariant: a test fails if its requirement is missing. If it returned early, it would be reported as
+//! passed without having checked anything. Such a test has `#[ignore = "needs …"]`, so only `tests/run all`
+//! runs it.
 
 use std::collections::BTreeSet;
 use std::env;

@@ -50,7 +50,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 
 /// Measures the row `bulk`: the number of bulk requests for which the refresh of another tenant waits.
 ///
-/// Decision: many sessions refresh seldom. A slow reply then does not move the next request to the start of a bulk entry.
+/// Decision: many sessions each refresh once a second, instead of a few in a tight loop. In a loop, each
+/// refresh would start just as the previous bulk entry ends, and always wait for the whole next one.
 pub async fn measure_wait(effort: Effort, table: &mut Table) {
     const SENDERS: usize = 20;
     const SESSIONS: usize = 39;

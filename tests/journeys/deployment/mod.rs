@@ -1,7 +1,8 @@
 //! Production's conditions for a journey: a node from `janua init --behind-proxy`, nginx and a mail server.
 //! `index.mjs` adds the product, its applications and the browsers. See `docs/internals/testing.md`.
 //!
-//! Invariant: every limit of the node has its default value. A limit that stops an honest user is a fault of Janua.
+//! Invariant: every limit of the node has its default value. Raising one for a journey would hide that it
+//! stops an honest user in production.
 
 mod nginx;
 

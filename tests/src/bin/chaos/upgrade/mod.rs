@@ -24,7 +24,8 @@ use self::tenants::Tenants;
 
 /// Number of writes during each step between two exchanges.
 ///
-/// Decision: these steps take longer with more data. With unlimited writes, the run would not end.
+/// Decision: the writes are limited, because each step takes longer with more data. A slower step would
+/// receive more writes, and the run would never end.
 const WRITES_PER_STEP: isize = 150;
 
 #[derive(Debug, clap::Args)]
