@@ -1,7 +1,8 @@
 //! Confirmation of a login that is older than `console.fresh`.
 //!
-//! Decision: a confirmation is a login that continues the session of its browser. It therefore has the lockouts and
-//! events of a login, and replaces the cookie.
+//! Decision: a confirmation is an ordinary login that continues the browser's session and replaces its
+//! cookie. Wrong passwords and codes therefore count toward the lockout, so somebody who finds an open
+//! console cannot guess them without limit.
 
 use janua_actors::error::RequestError;
 use janua_actors::request::administrators::AdministratorCaller;
@@ -97,7 +98,8 @@ impl Console {
         let name = LoginName::Email(self.email_of(caller).await?);
         let device = DeviceInfo::default();
         let credentials = Credentials { name, password, device: device.clone() };
-        // Invariant: without the cookie, the password alone cannot renew the session.
+        // Invariant: the password step runs without the browser's cookie. Otherwise it could renew the
+        // session before the code is checked.
         let first_step = Context { hosted_login: None, ..context.for_step() };
         let LoginResult::Unfinished(login) =
             Passwords::of(&self.tenant).log_in(&first_step, credentials).await?

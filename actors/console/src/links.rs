@@ -74,7 +74,8 @@ pub struct PendingSetup {
 
 /// Content of [`PendingSetup::state`].
 ///
-/// Decision: the browser holds it. Until both factors exist, the account and the link stay unchanged.
+/// Decision: the browser holds this state, and the account and the link stay unchanged until both factors
+/// exist. An abandoned setup therefore leaves no administrator with only a password.
 #[derive(Serialize, Deserialize)]
 struct PendingState {
     email: String,
@@ -155,7 +156,8 @@ impl Console {
 
     /// Returns the user of an applicant.
     ///
-    /// Invariant: a link keeps the address of its account. Its holder could otherwise receive the grants for another one.
+    /// Invariant: the holder of a link cannot change the email address of its account. Otherwise they could
+    /// enter a colleague's address, and receive the roles that are later granted to it.
     async fn user_of(&self, applicant: &Applicant) -> Result<UserId, RequestError> {
         let target = self.setup_target(&applicant.token).await?;
         if target.email.is_some_and(|email| email != applicant.email.as_str()) {

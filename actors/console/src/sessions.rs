@@ -1,10 +1,10 @@
 //! Sessions of administrators.
 //!
-//! Invariant: each request reads the session and the grants from the leader of shard 0. No node therefore accepts a
-//! session or a role after its revocation has returned.
+//! Invariant: each request reads the session and the grants from the leader of shard 0. A lagging replica
+//! could still accept an administrator whose session or role has just been revoked.
 //!
-//! Decision: the node reads them remotely and keeps the request, which may need the leader of another shard. A streamed
-//! body can be forwarded only once.
+//! Decision: the node fetches these records instead of forwarding the request to shard 0. The request may
+//! still have to go to the leader of its tenant's shard, and a streamed body can be forwarded only once.
 
 use janua_identity::sessions::Sessions;
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! Estimate of the steps and the size of an expression for the largest inputs.
 //!
-//! Invariant: the estimate is an upper bound of the evaluation, except for three numbers that only the data determines:
-//! the items of a list in metadata, the inherited groups and roles, and the matches of `split` and `replace`. The fuzzer checks this.
+//! Invariant: the estimate is an upper bound, so an expression that was accepted does not run out of steps at
+//! a login. The fuzzer checks this. The exceptions are three numbers that only the data determines: the items
+//! of a list in metadata, the inherited groups and roles, and the matches of `split` and `replace`.
 //!
 //! Each node is checked against the limits, so no product overflows.
 

@@ -1,10 +1,12 @@
 //! Expressions of custom claims: CEL over JSON values, with a bounded cost. The crate has no state and no I/O.
 //!
-//! Invariant: no evaluation exceeds [`MAX_STEPS`]. The estimate rejects an expensive expression when it is saved, and
-//! each evaluation counts its steps.
+//! Invariant: no evaluation exceeds [`MAX_STEPS`], so one tenant's expression cannot occupy the processor
+//! that all tenants share. The estimate rejects an expensive expression when it is saved. Each evaluation
+//! also counts its steps, because the data can be larger than the estimate assumes.
 //!
-//! Decision: the crate `cel` only checks the results, in the fuzzer. Its parser takes up to 60 ms for 2 KiB. Its
-//! interpreter cannot be stopped, and takes 5 ms for one loop over the largest metadata.
+//! Decision: Janua has its own evaluator, because the crate `cel` is too slow for issuing tokens. Its parser
+//! takes up to 60 ms for 2 KiB. Its interpreter cannot be stopped, and takes 5 ms for one loop over the
+//! largest metadata. The fuzzer uses that crate to check our results.
 
 mod estimate;
 mod evaluate;

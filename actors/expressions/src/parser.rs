@@ -79,7 +79,8 @@ struct Parser<'a> {
 }
 
 impl Parser<'_> {
-    /// Invariant: each recursion of the grammar passes here, so the stack is bounded.
+    /// Invariant: every recursion of the grammar goes through this depth check. Otherwise an expression such
+    /// as `((((…))))` could overflow the stack.
     fn nested(&mut self, rule: fn(&mut Self) -> Result<Node, Error>) -> Result<Node, Error> {
         if self.depth == MAX_DEPTH {
             return Err(Error::Depth);

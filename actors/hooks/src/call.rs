@@ -119,8 +119,9 @@ impl Hooks<'_> {
 
     /// Calls a hook.
     ///
-    /// Invariant: a full pool is an error of the request, and no failure of the hook. A visitor could otherwise skip a
-    /// hook with `onFailure: "allow"` by filling the own share.
+    /// Invariant: a full pool of outgoing calls fails the request, and does not count as a failure of the
+    /// hook. Otherwise a visitor could skip a hook with `onFailure: "allow"` by filling their own share of
+    /// the pool.
     pub(crate) async fn call(
         self,
         target: &Target,
@@ -203,7 +204,8 @@ impl Hooks<'_> {
         }
         let response = response.map_err(|error| error.to_string())?;
         let status = response.status();
-        // Invariant: `onFailure` allows no 4xx. A visitor can cause one, for example at a firewall before the hook.
+        // Invariant: a 4xx status is a denial, even with `onFailure: "allow"`. Otherwise a visitor could skip
+        // the hook with input that a firewall in front of it rejects.
         if status.is_client_error() {
             *delivery = Delivery::ClientError(status.as_u16());
             return Ok(match serde_json::from_slice::<Response>(response.body()) {

@@ -123,9 +123,10 @@ impl Response {
         Self::Deny { message: message.into() }
     }
 
-    /// Cuts the texts for people to their limits, and rejects other values beyond theirs.
+    /// Shortens the message and the names to their limits, and rejects other values that are too large.
     ///
-    /// Invariant: no message turns a denial into a failure, which `onFailure` might allow.
+    /// Invariant: the message of a denial is shortened, never rejected. A rejected response counts as a
+    /// failure of the hook, so with `onFailure: "allow"` a long message would admit the denied user.
     pub(crate) fn checked(mut self) -> Result<Self, String> {
         match &mut self {
             Self::Deny { message } => make_plain(message, MAX_MESSAGE_LENGTH),

@@ -95,7 +95,8 @@ impl<'a> EmailCodes<'a> {
         mfa.login_result(context, login, &secrets).await
     }
 
-    /// Decision: a plain hash of eight digits could be reversed from a backup.
+    /// Decision: the code is stored as a keyed hash. It has only eight digits, so anybody with a backup could
+    /// reverse a plain hash by trying all values.
     async fn mac(self, challenge: &Secret, code: &str) -> Result<SecretHash, RequestError> {
         let key = self.tenant.encryption_key().await?.derive("email code");
         let message =

@@ -1,7 +1,8 @@
 //! Password reset by email.
 //!
-//! Decision: a reset verifies the address, because its token was sent there. It ends every session
-//! and removes a lockout, but starts no session. The second factor remains required.
+//! Decision: a reset verifies the email address, because its token was sent there. It ends every session and
+//! removes a lockout, but starts no session. The user must sign in afterwards, so access to the mailbox does
+//! not bypass the second factor.
 
 use std::time::Duration;
 

@@ -45,7 +45,8 @@ impl<'a> Statistics<'a> {
 
     /// Fills the days before the tenant's creation with the sample figures of a development server.
     ///
-    /// Decision: they are not stored, so the stored counters still follow from the events.
+    /// Decision: the sample figures are added on each read and never stored. Stored ones would have no
+    /// events, so the counters would no longer match the audit log.
     pub async fn add_sample_figures(self, days: &mut [DayCounts]) -> Result<(), RequestError> {
         let created = self.tenant.record().await?.created.unix_ms() / DAY_MS;
         for day in days {

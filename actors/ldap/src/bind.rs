@@ -1,6 +1,7 @@
 //! The bind of a user: the only way to send a user's password to a directory.
 //!
-//! Invariant: the binds of one counter run one at a time. An open attempt therefore locks out no other request.
+//! Invariant: binds that share a lockout counter run one at a time. Each attempt counts as a failure until
+//! its result is known, so parallel logins with the right password could otherwise lock each other out.
 
 use std::time::Duration;
 
@@ -74,7 +75,8 @@ impl Ldap<'_> {
 
     /// Counts an attempt if the directory rejects it after the timeout, or if no slot is free to wait for that.
     ///
-    /// Invariant: a directory that delays only its rejections does not disable the lockout.
+    /// Invariant: a rejection counts toward the lockout even if it arrives after the timeout. Some
+    /// directories delay only their rejections, which would otherwise give an attacker unlimited guesses.
     fn count_late_rejection(self, context: Context, mut client: Client, end: EndAttempt) {
         let tenant = self.tenant.clone();
         payer::spawn("LDAP login", async move {
@@ -112,8 +114,9 @@ impl Ldap<'_> {
 
 /// Returns the rejection of a user's bind; `None` for a failure of the server.
 ///
-/// Decision: the codes 19 (too many attempts) and 53 (inactive account) also answer a wrong password. They therefore
-/// reveal no state, and count as one.
+/// Decision: the codes 19 (too many attempts) and 53 (inactive account) count as a wrong password.
+/// Directories return them whatever the password is, so a specific error would reveal the state of the
+/// account to somebody who only guesses.
 fn rejection_of(error: &LdapError) -> Option<Rejection> {
     let LdapError::Rejected { code: 19 | 49 | 53, message } = error else { return None };
     // Active Directory has the reason in a message such as `80090308: LdapErr: …, data 533, v1db1`.

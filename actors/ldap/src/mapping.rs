@@ -61,7 +61,9 @@ pub(crate) fn has_expired_password(raw: &RawEntry, now: Timestamp) -> bool {
 
 /// Maps the entry of a user. Of several values, the first valid one counts.
 ///
-/// Invariant: only the id can make an entry invalid. A user can edit other attributes, and must not escape a suspension.
+/// Invariant: only a bad id makes an entry invalid, and other bad values are dropped. Users can often edit
+/// those attributes, and could otherwise make the synchronization skip their entry and so escape a
+/// suspension.
 pub(crate) fn user(
     raw: &RawEntry,
     settings: &Settings,

@@ -1,8 +1,10 @@
 //! The `uid` by which a POSIX group names a user in `memberUid` (RFC 2307).
 //!
-//! Invariant: a disputed `uid` joins no group. Many directories let users edit it, and do not keep it unique.
+//! Invariant: a `uid` that two entries claim adds neither to a group. Many directories let users edit it and
+//! do not keep it unique, so a user could otherwise copy an administrator's `uid` and gain their groups.
 //!
-//! Decision: it keeps the groups that its account has. Otherwise a user could remove a colleague from them.
+//! Decision: both accounts keep the groups that they already have. Otherwise a user could remove a colleague
+//! from all groups by copying the colleague's `uid`.
 
 use janua_base::error::StorageError;
 use janua_base::username::Username;

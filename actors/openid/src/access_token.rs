@@ -1,6 +1,8 @@
 //! Verification of access tokens, and the claims for `/userinfo`.
 //!
-//! Invariant: a verified signature is not sufficient. Each call checks the key, and reads the records on which the token depends.
+//! Invariant: besides the signature, each call checks the signing key and reads the records on which the
+//! token depends. Otherwise a token would stay valid until it expires, even after a logout or the revocation
+//! of its key.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -38,9 +40,11 @@ pub(crate) struct AccessToken {
     pub sub: String,
     /// The resource, or a list that begins with it.
     pub aud: Value,
-    /// Invariant: no ID token has this claim, so none passes for an access token with the `typ` `JWT`.
+    /// Invariant: this claim is required, and ID tokens never have it. Both kinds of token can have the `typ`
+    /// `JWT`, so an ID token could otherwise be used as an access token.
     pub client_id: String,
-    /// Invariant: only [`Self::remaining_scopes`] reads it, because the token may have lost some of these scopes.
+    /// Invariant: only [`Self::remaining_scopes`] reads this field. Code that read it directly would still
+    /// grant a scope that has been withdrawn since the token was issued.
     #[serde(default)]
     scope: String,
     pub iat: u64,
@@ -145,7 +149,8 @@ impl Provider {
 
     /// Reads a family and the records on which it depends, if it is alive and may receive tokens.
     ///
-    /// Invariant: the end of a family is committed before it is reported.
+    /// Invariant: a rejected token family is ended in the log before the caller gets `None`. Otherwise tokens
+    /// that were reported as invalid would work again, for example after an access rule is relaxed.
     pub(crate) async fn live_family(
         &self,
         key: FamilyKey,

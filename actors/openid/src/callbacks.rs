@@ -123,8 +123,9 @@ impl Provider {
 
     /// True if a URI is in the client's list for logins or logouts, or among its `allowedRedirectUris`.
     ///
-    /// Invariant: a self-registered client cannot make a browser post to the forms of this server. The registration
-    /// alone cannot ensure this, because a request selects the port on loopback.
+    /// Invariant: a self-registered client cannot use a URI of this server, or it could make a browser post
+    /// to Janua's own forms. A check at registration is not enough, because a loopback URI matches any port,
+    /// including Janua's.
     fn is_registered(&self, client: &Client, registered: &[String], uri: &str) -> bool {
         let lists = [registered, &client.settings.allowed_redirect_uris];
         lists.into_iter().any(|list| matches_redirect_uri(list, uri))

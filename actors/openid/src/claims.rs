@@ -38,7 +38,8 @@ const OPTIONAL_CLAIMS: [&str; 7] =
 
 /// A set of claims.
 ///
-/// Invariant: a claim without a value is absent, never null or an empty text.
+/// Invariant: a claim without a value is omitted, never null or empty, as OpenID Connect Core §5.3.2
+/// recommends. For example, a user without a first name has no `given_name`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Claims(Map<String, Value>);
 
@@ -63,7 +64,8 @@ impl Claims {
 
     /// Returns the claims for a token, as JSON.
     ///
-    /// Invariant: Janua accepts every token that it issues, so no token exceeds the limit.
+    /// Invariant: the claims never exceed the size limit that Janua applies when it verifies a token.
+    /// Otherwise a user with many groups would receive a token that `/userinfo` rejects.
     pub fn finish_token(mut self) -> Result<Vec<u8>, OAuthError> {
         let mut json = self.to_json();
         for name in OPTIONAL_CLAIMS {

@@ -202,7 +202,8 @@ impl Provider {
         servers: &RequestedServers,
         chosen: ChosenCredentials,
     ) -> Result<Secret, RequestError> {
-        // Decision: a user can delete their own account, and must not block a document that names it.
+        // Decision: unknown ids in the access rule are dropped instead of rejected. Otherwise a user could
+        // make the whole configuration document fail by deleting their own account.
         settings.access.remove_unknown(view)?;
         let allowed =
             before.allowed_redirect_uris.iter().filter(|uri| is_at_pattern(settings, uri));

@@ -129,7 +129,8 @@ impl Provider {
 
     /// Checks an exchanged token of a live family.
     ///
-    /// Invariant: a refusal is committed before it is reported. The token then stays ended if its user is admitted again.
+    /// Invariant: a token that an access rule refuses is revoked before the caller gets `None`. Otherwise a
+    /// token that was reported as invalid would work again once its user is readmitted.
     async fn live_exchange(
         &self,
         token: &AccessToken,

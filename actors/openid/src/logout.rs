@@ -1,7 +1,7 @@
 //! The sender of a node's back-channel logout requests. It serves the shards that the node leads.
 //!
-//! Invariant: a pending logout is removed only after its last attempt. The next leader repeats an attempt whose result
-//! was not recorded.
+//! Invariant: a pending logout stays stored until its last attempt has finished. If the node crashes during
+//! an attempt, the next leader repeats it. Otherwise the user would stay signed in at that client.
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -3,7 +3,9 @@
 //! Decision: this departs from RFC 9700 §2.1, for applications that return to their current page. An open redirect at
 //! such an origin can leak a code, so only the backend sets one.
 //!
-//! Invariant: the browser receives the parsed URL. No other reading of the request's text can select another host.
+//! Invariant: the redirect uses the URL as Janua has parsed it, never the text of the request. Parsers
+//! disagree about characters such as `\`, so a browser could otherwise send the code to another host than the
+//! one that was checked.
 
 use janua_actors::routing::hosts::Hosts;
 use janua_openid_state::ClientSettings;

@@ -1,6 +1,7 @@
 //! Redirect URIs with `*` from a former server.
 //!
-//! Invariant: a pattern matches no request (RFC 9700 §2.1). It only selects the refused URIs that an administrator sees.
+//! Invariant: a pattern never authorizes a redirect, because any matching page with an open redirect could
+//! leak a code (RFC 9700 §2.1). It only selects which refused URIs an administrator sees, and can then allow.
 
 use std::sync::Arc;
 

@@ -1,6 +1,8 @@
 //! The settings that follow from the metadata of a SAML application.
 //!
-//! Invariant: metadata selects attributes only from a fixed list, without roles and unverified email addresses.
+//! Invariant: metadata can request only attributes from a fixed list, which has no roles and no unverified
+//! email addresses. The application writes its own metadata, and could otherwise decide which data about
+//! users it receives.
 
 use janua_actors::error::RequestError;
 use janua_actors::tokens::custom_claims::MAX_CLAIMS;
@@ -20,7 +22,9 @@ const SCOPE: &str = "SCOPE";
 
 /// The usual attributes: their OIDs and [short names](short_name), and their expression.
 ///
-/// Invariant: an attribute by which applications find an account has a value that no user chooses.
+/// Invariant: applications look up accounts by attributes such as `uid` and `mail`, so these contain only the
+/// user id or a verified email address. With a value that users choose, such as the username, one could sign
+/// in to another person's account at the application.
 const USUAL_ATTRIBUTES: [(&str, &str); 7] = [
     ("0.9.2342.19200300.100.1.1 uid", "user.id"),
     ("1.3.6.1.4.1.5923.1.1.1.6 edupersonprincipalname eppn", "user.id + '@SCOPE'"),

@@ -1,6 +1,7 @@
 //! Authentication of a client by the token of a workload, such as a Kubernetes pod or a CI job.
 //!
-//! Decision: `jti` is not spent, because Kubernetes reuses a token until it rotates. `maxTtl` limits a stolen one.
+//! Decision: a token may be used more than once, without a replay check on `jti`. Kubernetes gives a pod the
+//! same token until it rotates, so the second request would fail. `maxTtl` limits the use of a stolen token.
 
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{Client, TrustedIssuer};
@@ -13,8 +14,9 @@ use crate::{OAuthError, Provider};
 impl Provider {
     /// Authenticates a client with `federated_jwt`.
     ///
-    /// Invariant: the client keeps only the workloads whose issuers were enabled before the verification. Its new token counts
-    /// these, so a concurrent deletion also ends it.
+    /// Invariant: `client` keeps only the workloads whose issuers were enabled before the verification. The
+    /// new access token records their number, and is invalid once the client has fewer. Otherwise a token
+    /// would survive the deletion of its issuer during this request.
     pub(crate) async fn accept_workload(
         &self,
         client: &mut Client,

@@ -1,6 +1,7 @@
 //! The rules for the content of a verified response (Profiles §4.1.4.2 and §4.1.4.3).
 //!
-//! Invariant: the `Response` element may be unsigned, so its values can only cause a rejection.
+//! Invariant: values of the outer `Response` element can reject a login, but nothing else is taken from them.
+//! A provider may sign only the assertion, and the sender can then change everything around it.
 
 use std::time::Duration;
 

@@ -1,7 +1,8 @@
 //! Encrypted assertions (Core §6, XML Encryption 1.1).
 //!
-//! Decision: this module passes bytes to the ciphers. The XML layer of `bergshamra` would parse the
-//! document a second time, and follow `CipherReference` and `RetrievalMethod`.
+//! Decision: this module extracts the encrypted bytes itself, and passes them to the ciphers. The XML layer
+//! of `bergshamra` would parse the document a second time, and follow the references that a sender puts into
+//! `CipherReference` and `RetrievalMethod`.
 
 use std::collections::BTreeMap;
 

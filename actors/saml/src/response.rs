@@ -1,7 +1,7 @@
 //! Validation of a response (Profiles §4.1.4).
 //!
-//! Invariant: each document is parsed once and contains one assertion. The element that a
-//! signature covers is therefore the element that is read.
+//! Invariant: each document is parsed once and contains one assertion, so the signed element is the one that
+//! is read. Otherwise an attacker could add a forged assertion beside a signed one (XML signature wrapping).
 
 use std::collections::HashSet;
 
@@ -98,8 +98,9 @@ impl Validation<'_> {
         self.read_verified(response, assertion)
     }
 
-    /// Invariant: between decryption and the first verified signature, nothing scans the envelope.
-    /// A sender could enlarge it until the duration reveals a valid AES-CBC padding.
+    /// Invariant: between decryption and the first verified signature, nothing scans the outer response. A
+    /// sender could enlarge it until the time of that scan shows whether the AES-CBC padding was valid, and
+    /// decrypt the assertion with this padding oracle.
     fn validate_encrypted(
         &self,
         response: Element<'_>,

@@ -107,8 +107,8 @@ impl ServiceProvider<'_> {
         Ok(STANDARD.encode(xml))
     }
 
-    /// Decision: Entra ID rejects passwordless users if the request has a `RequestedAuthnContext`,
-    /// and ADFS rejects a `Format` in `NameIDPolicy`.
+    /// Decision: the request has no `RequestedAuthnContext`, and no `Format` in `NameIDPolicy`. Entra ID
+    /// rejects passwordless users if it has the first, and ADFS rejects the second.
     fn request_xml(&self, idp: &IdentityProvider, request: &AuthnRequest<'_>) -> String {
         let [id, destination, acs_url] =
             [request.id, &idp.sso_url, self.acs_url()].map(escape_attr);

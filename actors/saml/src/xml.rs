@@ -75,7 +75,8 @@ pub fn parse_at_most(text: &str, max_nodes: usize) -> Result<Document<'_>, Malfo
 /// Rejects text that is expensive to parse or to canonicalize. The parser compares all attributes
 /// of an element with each other, and canonicalization repeats a namespace in each element.
 ///
-/// Invariant: this scan can count too much but never too little, because a tag contains no `<`.
+/// Invariant: this scan may count too much, but never too little, or an expensive document would reach the
+/// parser. Splitting at `<` is safe, because XML allows no `<` inside a tag, even in a quoted value.
 fn check_cost(text: &str, max_nodes: usize) -> Result<(), Malformed> {
     let mut nodes = text.matches("<!").count();
     for tag in text.split('<').skip(1).filter(|tag| !tag.starts_with(['/', '!'])) {

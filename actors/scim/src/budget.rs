@@ -1,10 +1,12 @@
 //! Bounds of the work of one request.
 //!
-//! Invariant: each part of the work is paid from the budget before it starts. The budget counts values, not time, so that
-//! a request has the same result on every node.
+//! Invariant: each part of the work is charged to the budget before it starts, so an expensive filter or
+//! patch is rejected before it occupies the node. The budget counts values instead of time. Otherwise the
+//! same request could pass on an idle node and fail on a busy one.
 //!
-//! Decision: work starts inline, in the task of its request, with a small allowance. Most requests do not exceed it.
-//! The others start again on a thread for long reads, where they stop as soon as their client disconnects.
+//! Decision: work starts in the task of its request, with a small allowance that is enough for most requests.
+//! A larger one starts again on a thread for long reads, so that it does not block the async runtime. It
+//! stops there as soon as its client disconnects.
 
 use std::cell::Cell;
 use std::sync::Arc;

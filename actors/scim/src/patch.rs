@@ -88,8 +88,9 @@ pub fn parse_path(text: &str, budget: &Budget) -> Result<PatchPath, ScimError> {
 
 /// Applies operations to a resource.
 ///
-/// Invariant: the resource is within its size limit after each operation. An operation that copies its value is rejected
-/// before the copies exceed the limit.
+/// Invariant: the size limit is checked after each operation, and before an operation copies its value.
+/// Otherwise a small request that writes one value into every item of a long list could exhaust the memory
+/// before a final check.
 pub fn apply(
     resource_type: ResourceType,
     mut resource: Attributes,

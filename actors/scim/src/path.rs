@@ -38,7 +38,8 @@ pub fn parse(text: &str) -> AttrPath {
 
 /// True for the name of an attribute (RFC 7643 §2.1), and for the URN of an extension.
 ///
-/// Invariant: a resource stores no other names. In a request, they would be paths to other attributes.
+/// Invariant: a resource stores only such names. A key such as `name.givenName` would be read as a path when
+/// a client sends the resource back. It could then overwrite another attribute, or make a deactivation fail.
 pub fn is_name(text: &str) -> bool {
     let is_urn = text.contains(':');
     let is_allowed = |one: u8| {

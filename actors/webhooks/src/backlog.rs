@@ -1,6 +1,7 @@
 //! Gauges of the backlog of the webhooks that this node serves.
 //!
-//! Decision: the only label is the kind of owner, because strangers can create webhooks. The log names the late ones.
+//! Decision: the only label is the kind of owner. Anybody who creates an organization can create webhooks, so
+//! a label for each one would allow unlimited time series. The log names the webhooks that are late.
 
 use std::collections::HashSet;
 use std::sync::Arc;

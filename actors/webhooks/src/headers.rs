@@ -1,6 +1,7 @@
 //! Headers that the owner of a webhook adds to its deliveries.
 //!
-//! Invariant: their values appear in no response, event, log line or error.
+//! Invariant: the values appear in no response, event, log line or error. They often are credentials, such as
+//! an `Authorization` token, with which a reader could call the receiver.
 
 use std::collections::BTreeMap;
 

@@ -173,8 +173,9 @@ impl Progress {
 
     /// Passes the next event of a lane after its first attempt. Returns its delivery, before the result is recorded.
     ///
-    /// Invariant: the window of a delivery starts when its event became due. Later events became due no earlier, so
-    /// that the windows of several failed deliveries do not add up.
+    /// Invariant: the hour for which a failed delivery holds back later events starts when its event became
+    /// due, not at the first attempt. Otherwise the waits would add up, and ten failed deliveries would delay
+    /// the next event by ten hours.
     pub fn advance(
         &mut self,
         id: DeliveryId,

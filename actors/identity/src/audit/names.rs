@@ -37,8 +37,9 @@ const OBJECTS: [&str; 9] = [
 impl Audit<'_> {
     /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
     ///
-    /// Invariant: a `reader` that is an organization learns only the names in its list of members, its own, and those
-    /// of its roles and groups.
+    /// Invariant: if `reader` is an organization, it receives only its own name and those of its current
+    /// members, roles and groups. Otherwise its audit log would reveal the present name and email address of
+    /// a former member, or of the tenant's administrators.
     pub async fn names_in(
         self,
         events: &[(Event, bool)],
@@ -190,7 +191,8 @@ fn account(
     view.get::<Member>((organization, user))?.map_or(Ok(None), |member| view.account_of(&member))
 }
 
-/// Decision: the text always contains the address, because a user can choose the name of anybody else.
+/// Decision: the text always contains the login name. Users choose their full names, so one of them could
+/// otherwise appear as a colleague in the audit log.
 fn person(profile: &Profile) -> String {
     match profile.full_name() {
         name if name.trim().is_empty() => profile.login_name().into(),

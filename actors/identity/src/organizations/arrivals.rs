@@ -1,9 +1,10 @@
 //! Arrivals: the way from a hosted page into an application, in one organization.
 //!
-//! A *ticket* replaces "Continue as …" for the login that the application then starts.
+//! A *ticket* lets the login that the application then starts skip the page "Continue as …".
 //!
-//! Invariant: a ticket yields at most one code. The code derives from the ticket, its record outlasts the ticket, and
-//! `apply` issues no code twice. A ticket therefore needs no record of its own.
+//! Invariant: a ticket yields at most one login code, although it is not stored. The code derives from the
+//! ticket, so a replay produces the same code, and `apply` rejects a code that it has already stored. The
+//! record of the code lasts longer than the ticket.
 
 use std::time::Duration;
 

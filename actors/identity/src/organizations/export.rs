@@ -1,6 +1,8 @@
 //! Export of permissions, roles, organizations and memberships, for an import into another tenant.
 //!
-//! Invariant: no export has a connection, so an organization that depends on one leaves closed.
+//! Invariant: an organization that requires single sign-on is exported as closed, which means without a
+//! fallback to other login methods. An export contains no connections, so its members could otherwise enter
+//! the imported organization without their identity provider.
 
 use std::collections::BTreeMap;
 
@@ -67,7 +69,7 @@ pub struct ExportedRoleMapping {
 #[derive(Default)]
 pub struct MemberExport {
     pub memberships: Vec<ExportedMember>,
-    /// True for a managed member of an organization that leaves closed.
+    /// True for a managed member of an organization that is exported as closed.
     pub is_sso_only: bool,
     pub omissions: Omissions,
 }

@@ -278,7 +278,8 @@ impl<'a> Invitations<'a> {
 
     /// Returns the texts that the mail of an invitation omits: `organization`, `message`, or both.
     ///
-    /// Decision: like [`Self::limit_level`], it reads this node's replica and never fails.
+    /// Decision: like [`Self::limit_level`], it reads this node's replica and never fails. The invitation
+    /// already exists, so an error would report a successful request as failed.
     pub fn omissions(
         self,
         organization: OrganizationId,

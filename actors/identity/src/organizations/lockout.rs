@@ -1,6 +1,7 @@
 //! Rules that would lock out the member who sets them.
 //!
-//! Decision: only hosted forms use this check. The API accepts such a rule, because a server can reverse it.
+//! Decision: only the hosted forms use this check, because a member who is locked out cannot undo the change
+//! there. The API accepts such a rule, since the backend can always reverse it.
 
 use std::net::IpAddr;
 

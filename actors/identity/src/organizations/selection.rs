@@ -73,8 +73,9 @@ impl Organizations<'_> {
     /// Returns the current rights of a session in the organization that its access token has `named`, else in its
     /// selected one.
     ///
-    /// Invariant: no other organization takes the place of the selected one. A user's only organization is therefore
-    /// selected at its first use, and counts only once that is stored.
+    /// Invariant: a session never moves to another organization by itself. A user's only organization is
+    /// therefore stored as the selection at its first use. Otherwise a user who loses that membership and
+    /// gains another would continue in the other one without choosing it.
     pub async fn standing(
         self,
         context: &Context,

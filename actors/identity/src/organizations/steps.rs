@@ -67,8 +67,9 @@ pub fn offer_choice(view: &View<'_>, user: UserId) -> Result<Selection, StorageE
 
 /// Applies the rules of an organization. `is_named` is false if it is only the default of the session.
 ///
-/// Decision: a suspension, `ssoRequired` and `sessionTimeout` do not keep a guest from an application. Unless the
-/// organization is named, the request continues without it, as a session token does.
+/// Decision: if the request does not name the organization, a suspension, `ssoRequired` or `sessionTimeout`
+/// only drops it from the login. Otherwise the owner of one organization could lock a guest out of the whole
+/// application.
 pub fn apply_rules(
     view: &View<'_>,
     id: OrganizationId,
@@ -125,7 +126,9 @@ impl Organizations<'_> {
         let request = SessionRequest { session: &session, address: Some(address), now };
         if let Some(named) = named {
             return Ok(match find(&view, named)? {
-                // Invariant: a link selects no hidden membership. The stranger who has attached it could send the link.
+                // Invariant: a login URL cannot select a hidden membership, which dates from before the
+                // user's first login by email. An attacker may have added the account to their organization
+                // then, and could send such a URL to make the user work there.
                 Some(id) if view.default_organization(user, Some(id))? == Some(id) => {
                     apply_rules(&view, id, &account, request, true)?
                 }

@@ -68,7 +68,8 @@ impl Roles<'_> {
     /// Checks permissions of a user. Users may check their own; those of others require `users:read` in the organization. A
     /// server has that permission as a scope, which the endpoint checks.
     ///
-    /// Invariant: a user cannot distinguish an organization that does not exist from one without the checked user.
+    /// Invariant: a user gets the same result for an unknown organization as for one in which the checked
+    /// user is no member. Otherwise this check would reveal which organizations exist.
     pub async fn check_permissions(
         self,
         caller: Option<&SessionCaller>,

@@ -1,6 +1,7 @@
 //! The failures of a connection that no command of its login stores.
 //!
 //! Invariant: a request records at most one failure, which replaces the previous one and writes no event.
+//! Anybody can send a callback that fails, and could otherwise fill the disk and the audit log that way.
 
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;

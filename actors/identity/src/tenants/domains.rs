@@ -59,7 +59,8 @@ pub(super) fn changed_held_urls(
 
 /// Rejects another address with `DomainInUse` if passkeys, connections or extensions depend on the present one.
 ///
-/// Decision: `apply` does not repeat this count, which has no bound.
+/// Decision: this check runs only before the proposal. It scans all passkeys and connections of the tenant,
+/// so repeating it in `apply` would delay every other write of the shard.
 pub(super) async fn require_unused(
     tenant: &TenantRef,
     before: &CachedTenant,

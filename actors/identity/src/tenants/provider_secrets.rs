@@ -26,7 +26,8 @@ pub(super) fn check_new(patch: &Value, now: Timestamp) -> Result<(), RequestErro
 /// Rejects another issuer for a stored secret. A new secret of either kind removes it, and so does
 /// the removal of the issuer.
 ///
-/// Invariant: a stored secret gains no receiver. Only a caller who knows it can send it to another issuer.
+/// Invariant: changing the issuer requires the secret again. Otherwise a caller who may edit the settings
+/// could point the provider at their own server, and receive the stored secret there.
 pub(super) fn confine_stored(
     before: &Value,
     patch: &Value,

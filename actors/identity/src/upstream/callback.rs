@@ -304,7 +304,8 @@ impl UpstreamLogins<'_> {
 
     /// Rejects a response without `iss` from a provider that always sends it.
     ///
-    /// Invariant: such a provider has not issued a response without `iss`.
+    /// Invariant: a missing `iss` is an error if the provider announces that it sends one (RFC 9207).
+    /// Otherwise an attacker could remove the parameter to bypass the check against mix-up attacks.
     async fn requires_issuer(
         self,
         context: &Context,

@@ -71,8 +71,9 @@ impl UpstreamLogins<'_> {
     /// Exchanges a code for a login, if the client presents the proof. A code for a link is valid
     /// only in the session that requested the link. `key` is the secret key of the request, if it has one.
     ///
-    /// Invariant: a key redeems only the codes of its own application, and a key of none only those of none. Otherwise
-    /// a denied user could bring an application the code of another callback.
+    /// Invariant: a secret key redeems only the codes of its own application. A key without an application
+    /// redeems only codes without one. Otherwise a user whom an application denies could sign in to it with a
+    /// code that was issued for another one.
     pub async fn redeem(
         self,
         context: &Context,

@@ -7,8 +7,9 @@
 //! After an interruption, a retry with the same key finds the users of the first attempt, also those
 //! without an external id.
 //!
-//! Decision: an import writes to the shard's leader, on any node. Its body arrives once, so the
-//! request cannot be repeated when leadership moves.
+//! Decision: the node that receives an import sends each batch to the shard's current leader, instead of
+//! forwarding the request. The streamed body can be read only once, so a forwarded import could not be
+//! repeated after a change of the leader.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::Instant;
@@ -207,8 +208,8 @@ impl RunningImport {
             let started = Instant::now();
             let import = Import { lines: lines.into(), options: self.options };
             let outcomes = node.propose_anywhere(tenant, &context, &import).await;
-            // Decision: a login waits for whole entries, so they are short while `apply` limits the rate. Long ones
-            // save commits if those limit it.
+            // Decision: the batches shrink while an entry takes long, because a login has to wait for the
+            // whole entry before it. Otherwise they have the full size, which needs fewer commits.
             let is_busy = started.elapsed() > self.tenant.shard().work_limit() * 2;
             self.step = if is_busy { MIN_STEP.max(self.step / 2) } else { BATCH };
             return outcomes;

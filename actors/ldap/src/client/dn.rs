@@ -67,8 +67,9 @@ fn value(bytes: &mut impl Iterator<Item = u8>) -> Option<(String, u8)> {
 
 /// Converts the basic Latin, Greek and Cyrillic letters to lower case.
 ///
-/// Invariant: two entries never have one name, or one would receive the groups of the other. Directories use old tables of
-/// Unicode: for slapd, `ẞ` is not the capital of `ß`.
+/// Invariant: two different entries never fold to the same name, or one would receive the groups of the
+/// other. Full Unicode folding would allow that, because directories use old tables: slapd treats `ẞ` and `ß`
+/// as different letters.
 fn fold_case(letter: char) -> char {
     match u32::from(letter) {
         0..=0x12f | 0x132..=0x17e | 0x386..=0x3ab | 0x400..=0x42f => {

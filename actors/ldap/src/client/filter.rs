@@ -1,6 +1,7 @@
 //! Search filters (RFC 4511 §4.5.1), and their text form (RFC 4515).
 //!
-//! Invariant: only the settings of a connection are parsed. A name or a DN enters a filter as a value, never as text.
+//! Invariant: only the filters in a connection's settings are parsed. A login name or a DN is added to the
+//! parsed filter as a value, so input such as `*)(uid=*` cannot change the search (LDAP injection).
 //!
 //! Decision: the parser of `ldap3_proto` is not used. It rejects escapes, and values with `=` or a space, such as DNs.
 

@@ -1,6 +1,8 @@
 //! A read-only LDAP client (RFC 4511) with one request at a time: StartTLS, simple binds and paged searches.
 //!
-//! Invariant: a server is bad input. Each wait has a deadline, and size, depth and number of messages have limits.
+//! Invariant: each wait has a deadline, and the size, depth and number of messages have limits. A tenant
+//! chooses the server, which could otherwise exhaust the memory or the stack of a node that all tenants
+//! share.
 
 mod ber;
 mod dn;
@@ -184,7 +186,9 @@ impl Client {
         Ok(self)
     }
 
-    /// Invariant: no byte from before the handshake is read after it. An attacker could add the response to a bind.
+    /// Invariant: the buffer must be empty when the TLS handshake begins. Otherwise an attacker on the
+    /// network could append a plaintext "bind succeeded", which the client would later read as if it had come
+    /// over TLS.
     async fn start_tls(&mut self) -> Result<(), LdapError> {
         self.send(&element(EXTENDED_REQUEST, element(0x80, START_TLS))).await?;
         match self.receive().await?.op {

@@ -1,6 +1,8 @@
-//! The way to a server: permitted IP addresses, and TLS.
+//! Connections to a server: permitted IP addresses, and TLS.
 //!
-//! Invariant: a connection uses an IP address that was checked, so a name cannot change between check and use.
+//! Invariant: the client connects to the same IP address that it has checked. With a second lookup, the name
+//! could resolve to a public IP address for the check, and to a private one for the connection (DNS
+//! rebinding).
 
 use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};

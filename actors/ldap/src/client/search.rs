@@ -108,7 +108,8 @@ impl Client {
 
     /// Searches like `search`, but in pages only after the server has reported its size limit. Entries then occur twice.
     ///
-    /// Decision: in a search with pages, no filter matches the members of slapd's dynamic groups.
+    /// Decision: the first attempt uses no paging, because a paged search in slapd does not match the members
+    /// of dynamic groups. Those groups would be missing from the result.
     pub async fn search_at_once(
         &mut self,
         search: Search<'_>,

@@ -127,7 +127,8 @@ impl Actor for Dispatcher {
 }
 
 impl State {
-    /// Invariant: no scan outlasts a term. Another leader may have applied a newer one.
+    /// Invariant: a change of the shard's leader stops its running scans. Another leader may have applied a
+    /// newer scan in the meantime, which the old one would overwrite with stale users and groups.
     async fn restart_shard(
         &mut self,
         id: ShardId,

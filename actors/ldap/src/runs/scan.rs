@@ -1,7 +1,7 @@
 //! The scan of all users and groups, and the resolution of nested groups.
 //!
-//! Decision: a scan is complete before its first change, because only a complete scan proves an absence. It is therefore
-//! in memory, within a fixed size.
+//! Decision: a run reads the whole directory into memory, within a fixed size, before it changes anything.
+//! After a partial scan, users who were not read yet would look deleted, and would be suspended.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -22,7 +22,8 @@ use crate::membership::{MEMBER_UID, allow_hidden_root, member_attributes, root_a
 use crate::reader::{Reader, parse};
 use crate::uid::{UID, Uid, present_groups};
 
-/// Invariant: users edit their own entries, so a large one must not prevent the suspension of others. It counts as missing.
+/// Invariant: an oversized entry is skipped and counts as missing. Users can edit their own entries, so one
+/// of them could otherwise make every scan fail, and prevent the suspension of others.
 const LIMITS: Limits = Limits {
     response: Duration::from_secs(15),
     message_bytes: Limits::LOGIN.message_bytes,

@@ -173,7 +173,8 @@ impl Work {
 
 /// Dry runs of changes.
 ///
-/// Decision: the rules themselves decide if an entry has changed. No digest is stored, so a run also undoes changes by hand.
+/// Decision: a dry run of the real command decides whether an entry has changed. A stored digest of the last
+/// scan would only detect changes in the directory, and a run could not undo manual changes in Janua.
 struct Comparison {
     tenant: TenantRef,
     connection: LdapConnection,

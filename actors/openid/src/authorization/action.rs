@@ -1,6 +1,7 @@
 //! The parameter `kc_action`, with which an application for Keycloak sends its user to a page of the account.
 //!
-//! Invariant: the account decides the status. The return to the request proves nothing.
+//! Invariant: `kc_action_status` comes from comparing the account before and after the visit. A user can
+//! return without changing anything, so the return alone must not count as `success`.
 
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;

@@ -31,7 +31,8 @@ pub(super) fn select(
         (None, Some(id)) if is_used || view.manages(id, user.profile.email())? => {
             apply_rules(view, id, user, session, false)?
         }
-        // Invariant: an owner cannot keep a guest from a client that has no use for the organization.
+        // Invariant: if the client does not use the organization, its rules can only remove it from the
+        // result, and never stop the login. Otherwise an owner could lock a guest out of unrelated clients.
         (None, Some(id))
             if request.access.has(scopes::GROUPS)
                 && access::authorize(view, id, session, None).is_ok() =>

@@ -3,8 +3,9 @@
 //! Decision: the browser carries a pending request, encrypted, in the address of each page. An anonymous request then
 //! causes no write, and requests in several tabs share no state.
 //!
-//! Decision: it is compressed, so that a redirect with the longest `state` and `nonce` fits into the buffer of a proxy.
-//! The length reveals no secret, because nobody can combine own text with the parameters of another request.
+//! Decision: the request is compressed, so that a redirect with the longest `state` and `nonce` fits into the
+//! buffer of a proxy. An attack on the compressed length (CRIME) is not possible, because an attacker cannot
+//! add text to somebody else's request.
 
 use std::io::Read;
 use std::time::Duration;

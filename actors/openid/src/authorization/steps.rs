@@ -1,7 +1,7 @@
 //! The conditions of an authorization, in the order in which the user meets them.
 //!
-//! Invariant: every page of a request checks all conditions again, against the current session. The path by which the
-//! browser has arrived proves nothing.
+//! Invariant: every page of a request checks all conditions again, against the current session. Otherwise a
+//! user could skip a step, such as the second factor, by opening the URL of a later page.
 
 use std::net::IpAddr;
 use std::ops::ControlFlow;
@@ -108,7 +108,9 @@ impl Provider {
             _ => grant.covers(&request.access, None),
         });
         let needs_consent = needs_consent(request, client, is_granted);
-        // Invariant: the error of a silent request reveals no membership to a client that lacks the user's consent.
+        // Invariant: with `prompt=none`, missing consent is reported before any error about the organization.
+        // Otherwise a client could name organizations, and learn from the error which ones the user belongs
+        // to.
         if request.prompt.none
             && needs_consent
             && let Some(error) = Step::Consent(None).error_without_page()
@@ -122,7 +124,8 @@ impl Provider {
         let organization = match selection {
             Ok(ControlFlow::Continue(organization)) => organization,
             Ok(ControlFlow::Break(step)) => return Ok(step),
-            // Invariant: anybody can register such a client. Without consent, it cannot tell members from others.
+            // Invariant: a self-registered client receives this error only after the consent page. Anybody
+            // can register one, and could otherwise test whether a visitor is a member of an organization.
             Err(error @ OAuthError::Rejected(..))
                 if needs_consent && client.is_self_registered() =>
             {

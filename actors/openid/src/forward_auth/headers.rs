@@ -1,6 +1,7 @@
 //! The identity headers of an accepted request.
 //!
-//! Invariant: every header is present, also without a value. Some proxies would otherwise pass a forged one on.
+//! Invariant: every identity header is sent, even if it is empty. If one were missing, some proxies would
+//! pass the visitor's own header of that name on to the application.
 
 use http::HeaderName;
 use janua_actors::error::RequestError;

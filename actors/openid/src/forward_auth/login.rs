@@ -1,7 +1,8 @@
 //! The code flow that ends with a cookie, and the logout.
 //!
-//! Decision: the start of a login stores nothing. `state` contains the page to return to, and the PKCE verifier derives
-//! from it and from the browser's binding cookie. Tabs therefore share one cookie, and no other browser redeems the code.
+//! Decision: starting a login stores nothing, so anonymous requests cause no writes. `state` contains the
+//! page to return to, and the PKCE verifier derives from `state` and a cookie. All tabs can share that
+//! cookie, and a browser without it cannot redeem the code.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

@@ -1,6 +1,7 @@
 //! Forward authentication: the check of each request that a reverse proxy receives for an application.
 //!
-//! Invariant: a check reads the family and all records on which it depends.
+//! Invariant: each check reads the token family behind the cookie, and all records on which it depends. A
+//! logout or a suspension therefore takes effect at the next request, although the cookie is still there.
 
 mod headers;
 mod login;
@@ -63,7 +64,8 @@ impl ProxiedSite {
 
     /// Checks one request. `address` is that of the browser, if a trusted proxy has reported it.
     ///
-    /// Invariant: the end of a family is committed before it is reported.
+    /// Invariant: a rejected token family is ended in the log before the check reports it. Otherwise the
+    /// cookie would work again, for example after an access rule is relaxed.
     pub async fn check(
         &self,
         family: &Family,

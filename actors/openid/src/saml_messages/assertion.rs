@@ -29,7 +29,9 @@ const SESSION_TTL: Duration = Duration::from_secs(24 * 3600);
 impl Provider {
     /// Returns the signed `SAMLResponse` for the current session; `None` if the user lacks the value of the NameID.
     ///
-    /// Invariant: the signatures follow the command, which admits the user.
+    /// Invariant: the assertion is signed only after `IssueAssertion` has admitted the user. Otherwise a user
+    /// whom the access rule denies could make the node compute RSA signatures, and a valid assertion would
+    /// exist for them.
     pub(crate) async fn issue_assertion(
         &self,
         context: &Context,
@@ -149,7 +151,8 @@ fn definitions(saml: &Saml) -> Vec<ClaimDefinition> {
 
 /// The values of an attribute: one for each item of a list. `null` and an empty text leave the attribute out.
 ///
-/// Decision: an empty list is an attribute without values. Applications keep the roles of an absent attribute.
+/// Decision: an empty list becomes an attribute without values. Applications keep a user's old roles if the
+/// attribute is absent, so the removal of the last role would otherwise have no effect there.
 fn texts_of(value: Value) -> Option<Vec<String>> {
     let is_present = |item: &Value| !item.is_null() && *item != "";
     match value {

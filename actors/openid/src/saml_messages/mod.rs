@@ -1,6 +1,7 @@
 //! The messages of the SAML identity provider. A login is an [`AuthorizationRequest`] with its own target.
 //!
-//! Invariant: XML is parsed and signed only in the pool `saml`.
+//! Invariant: XML is parsed and signed only in the bounded pool `saml`. Anybody can send a SAML request, and
+//! this work would otherwise block the threads that serve all other requests.
 
 mod assertion;
 mod context;
@@ -211,7 +212,8 @@ impl Provider {
 
     /// Returns the URL that receives the response: the named one, that of the index, or else the first.
     ///
-    /// Decision: a client with one URL and no index accepts each index. It cannot select a wrong URL.
+    /// Decision: a client with one URL and no configured index accepts any index. Some applications send an
+    /// index instead of a URL, and with a single URL it cannot select a wrong one.
     fn acs_url(&self, client: &Client, login: &Login) -> Result<String, OAuthError> {
         let saml = settings_of(client)?;
         let mut all = saml.acs_urls.iter().chain(&client.settings.allowed_redirect_uris);

@@ -68,7 +68,8 @@ fn change_user(
         return Ok(Change::DeleteUser { id, expected });
     }
     let data = match update_user(reader, action, &present, stored) {
-        // Invariant: a deactivation applies, also if the other values of its request are invalid.
+        // Invariant: a deactivation applies even if other values of the request are invalid. Otherwise a
+        // malformed attribute would let an employee who has left keep their access.
         Err(error @ RequestError::Rejected(..)) if action.deactivates() && !is_bound(&error) => {
             // The stored text has a permitted size, which the present status could exceed.
             let stored = present.record.as_ref().map(|record| resource::parse(&record.attributes));

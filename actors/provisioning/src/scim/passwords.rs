@@ -14,7 +14,8 @@ use super::write::{Action, Operation};
 
 /// Takes the password out of an operation, and returns its hash: the stored one, if the user has this password already.
 ///
-/// Decision: a password that the policy rejects is dropped. Okta sends a placeholder with each new user.
+/// Decision: a password that the policy rejects is dropped, and the request continues. Okta sends a
+/// placeholder password with each new user, so an error could prevent it from creating users.
 pub async fn hash(
     service: &ScimService,
     operation: &mut Operation,
@@ -49,7 +50,8 @@ pub async fn hash(
     };
     let rules = Rules::of(&tenant.settings().await?.passwords, &email, names.each_ref());
     let Some(password) = Plaintext::new(&password) else { return Ok(None) };
-    // Invariant: the work is the same for the present password and for any other, so its duration reveals nothing.
+    // Invariant: the password is hashed even if it equals the stored one. Otherwise a faster response would
+    // tell the directory that it has guessed the user's current password.
     let hash = match Passwords::of(tenant).hash_new(payer, password.clone(), rules).await {
         Err(RequestError::Rejected(..)) => return Ok(None),
         hash => hash?,

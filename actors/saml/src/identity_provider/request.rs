@@ -1,8 +1,10 @@
 //! The requests of an application (Core §3.4.1, §3.7.1).
 //!
-//! Decision: Redirect and POST have one reader, because node-saml also compresses a posted request.
+//! Decision: the Redirect and POST bindings share one reader, which accepts compressed and plain XML.
+//! node-saml also compresses a posted request, so a reader that expects plain XML there would reject it.
 //!
-//! Invariant: all values come from the root element, and a signature must cover that element.
+//! Invariant: all values come from the root element, and a signature must cover that element. Otherwise an
+//! attacker could wrap a signed request in a forged one (XML signature wrapping).
 
 use std::collections::HashSet;
 use std::io::Read;

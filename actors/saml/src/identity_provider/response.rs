@@ -1,6 +1,7 @@
 //! The responses to an application (Profiles §4.1.4.2, §4.4.4.2).
 //!
-//! Invariant: each variable text passes [`escape`], so no value adds markup to a signed document.
+//! Invariant: every variable text goes through [`escape`]. Otherwise a user could put XML into their name,
+//! and Janua would sign an assertion with attributes of that user's choice.
 
 use std::time::Duration;
 

@@ -138,8 +138,9 @@ async fn refresh_metadata(
 impl Saml<'_> {
     /// Returns the connection with other metadata than `known`, whose keys did not verify a response.
     ///
-    /// Invariant: the refreshes of a connection run one at a time. After a roll-over, concurrent logins wait for the
-    /// first refresh, and do not exhaust the limit.
+    /// Invariant: the refreshes of a connection run one at a time. When the provider changes its key, many
+    /// logins fail to verify at once. They wait for the first refresh, because each would otherwise start its
+    /// own and use up the limit on refreshes.
     pub(super) async fn with_newer_metadata(
         self,
         known: &Connection,

@@ -67,8 +67,9 @@ enum Unsolicited {
 impl Saml<'_> {
     /// Receives a response. Without an open flow, every invalid response is `InvalidToken`.
     ///
-    /// Invariant: only one response is validated for each flow. Further responses wait at the leader until the first has
-    /// ended the flow. The validation runs in its own task, so a client cannot cancel it by disconnecting.
+    /// Invariant: only one response is validated for each flow, so one started login cannot cause many
+    /// expensive validations. Further responses wait at the leader until the first has ended the flow. The
+    /// validation runs in its own task, so a client cannot keep the flow open by disconnecting.
     pub async fn receive_response(
         self,
         context: &Context,
@@ -109,8 +110,9 @@ impl Saml<'_> {
         let prepare = self.prepare_response(&connection, posted, page.as_ref(), &mut unsolicited);
         let received = self.tenant.propose_with(context, prepare).await;
         if matches!(unsolicited, Some(Unsolicited::Tile)) {
-            // Invariant: a tile starts no login without a click. Any page can post the response of a hostile provider,
-            // which would then sign the visitor in to an account of its choice.
+            // Invariant: a response that the provider has initiated leads to a button here, not to a login.
+            // Any page can post the response of a hostile provider, which would then sign the visitor in to
+            // an account of its choice.
             let query = format!("tenant={}&connection={}", self.tenant.id(), connection.id);
             let url = format!("{}/ui/sign-in?{query}", self.tenant.urls().base);
             return Ok(NextPage::Url(Secret::given(&url)));
