@@ -156,7 +156,9 @@ impl Call {
 
     /// Returns the party that pays for the work of the request, with its parent.
     ///
-    /// Decision: the address of a server with a secret key is no network. It acts for all its users, unless it names theirs.
+    /// Decision: a request with a secret key is not charged to its IP address, unless it names that of a
+    /// visitor. A backend sends the requests of all its users, who would otherwise share the budget of one IP
+    /// address.
     pub(crate) fn payer(&self) -> (Party, Option<Party>) {
         let network =
             Some(Party::Network(Network::of(self.client))).filter(|_| !self.is_from_backend);

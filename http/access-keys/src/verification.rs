@@ -88,7 +88,8 @@ struct InvalidAccessKey {
     valid: bool,
 }
 
-/// Invariant: only a valid use counts for a key. A thief outside `allowedIpRanges` cannot exhaust its limit.
+/// Invariant: only a successful verification counts toward the rate limit of a key. Otherwise a thief outside
+/// `allowedIpRanges` could use up that limit, and block the key's owner.
 async fn verify(
     call: Call,
     Json(body): Json<VerifyAccessKeyRequest>,

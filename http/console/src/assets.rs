@@ -1,7 +1,7 @@
 //! Static files of the console. They need neither a login nor a quorum.
 //!
-//! Decision: their paths contain one hash of all files. During an upgrade, a browser therefore never combines modules of
-//! two versions.
+//! Decision: every path contains one hash of all files. Otherwise a browser could combine cached modules of
+//! the old version with those of the new one during an upgrade.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, LazyLock, PoisonError, RwLock};

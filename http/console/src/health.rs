@@ -1,6 +1,8 @@
 //! The data of the banner that reports an outage. It needs no quorum, and also answers where `/health/cluster` is hidden.
 //!
-//! Invariant: a stranger then learns only whether shard 0 has a quorum, as from any attempt to sign in.
+//! Invariant: where `/health/cluster` is hidden, an anonymous caller learns only whether shard 0 has a
+//! quorum, which any attempt to sign in also shows. Otherwise this endpoint would reveal the node names that
+//! the operator has hidden.
 
 use janua_http::call::Call;
 use janua_http::caller::ConsoleCookie;

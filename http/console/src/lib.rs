@@ -1,8 +1,8 @@
 //! The admin console: its static files, the pages on which an administrator signs in, and the endpoints for
 //! administrators. The console itself is a client of the REST API.
 //!
-//! Invariant: all addresses are relative, and its own pages are directly below `/console/`. The console therefore works behind
-//! any proxy and base path.
+//! Invariant: all URLs are relative, and the console's own pages are directly below `/console/`. A proxy may
+//! serve Janua below a base path, such as `/auth`, where absolute paths would break.
 
 pub mod administrators;
 mod assets;

@@ -1,6 +1,7 @@
 //! Previews for a frame of the console: the sign-in page and a mail with unsaved settings, and a mail of the outbox.
 //!
-//! Invariant: a preview is inert. It stores nothing, runs no script, submits no form, and only the console can frame it.
+//! Invariant: a preview stores nothing, runs no script and submits no form, and only the console can frame
+//! it. It shows a tenant's content at the console's origin, where a script could act as the administrator.
 
 use garde::Validate;
 use http::HeaderValue;

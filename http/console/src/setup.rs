@@ -1,6 +1,7 @@
 //! The page of a setup link: name, address, and a passkey or a password with an authenticator app.
 //!
-//! Invariant: only the last form uses the link up and changes the account.
+//! Invariant: only the last form consumes the link and changes the account. A person who stops halfway can
+//! therefore open the same link again, and no account is left with half of its login methods.
 
 use askama::Template;
 use http::StatusCode;

@@ -98,7 +98,8 @@ async fn metadata(call: Call, _: Empty) -> Result<Raw, Error> {
     respond(StatusCode::OK, &document)
 }
 
-/// Invariant: the response is the same for every account, whether it exists or not.
+/// Invariant: the response never depends on the named account. This endpoint is public, so anybody could
+/// otherwise test which email addresses are registered.
 async fn webfinger(call: Call, _: Empty) -> Result<Raw, Error> {
     let values = |wanted: &str| -> Vec<_> {
         let query = url::form_urlencoded::parse(call.query.as_bytes());

@@ -78,7 +78,8 @@ async fn end_session(call: Call, FormText(text): FormText) -> Result<Raw, Error>
     Ok(Raw(response))
 }
 
-/// Invariant: any page may frame this one, so it is the same for every visitor.
+/// Invariant: the page is the same for every visitor. Any site may frame it, and could otherwise learn
+/// something about the visitor's session.
 async fn cookie_check(_: Call, _: Empty) -> Result<Raw, Error> {
     let mut response = Response::new(String::from(COOKIE_CHECK).into());
     let headers = response.headers_mut();

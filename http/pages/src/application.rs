@@ -1,7 +1,9 @@
 //! The last part of a login for an application with an SDK: its access rule, the steps of organizations, and the code.
 //! An application that embeds the node uses the browser's own session, so it has the same steps without a code.
 //!
-//! Invariant: only [`Page::redirect_with_code`] issues the code of a login, and it computes the open step each time.
+//! Invariant: only [`Page::redirect_with_code`] issues the code of a login, and it checks each time whether a
+//! step remains. Otherwise a user could skip the access rule or an organization's second factor by opening a
+//! later page directly.
 
 use http::StatusCode;
 use janua_actors::error::RequestError;

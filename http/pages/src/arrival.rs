@@ -1,7 +1,8 @@
 //! The way back into an application, in the organization that the user has just created, joined or selected.
 //!
-//! Invariant: only a form or a completed login issues a ticket, and only a cookie carries it. No other site's link
-//! therefore replaces "Continue as …".
+//! Invariant: a ticket, which skips "Continue as …", is issued only by a form or a completed login, and
+//! travels only in a cookie. If a URL could carry it, another site's link could sign the user in to an
+//! application, or change their organization, without a click.
 
 use janua_actors::session::Usage;
 use janua_base::ids::{OrganizationId, SessionId, UserId};

@@ -1,9 +1,8 @@
 //! Forms of the hosted pages and their CSRF protection.
 //!
-//! Invariant: a form is processed only if two conditions are met. Its request comes from a hosted
-//! page, and it contains the same token as the browser's cookie. The browser reports the origin in
-//! `Sec-Fetch-Site`, else in `Origin`. The cookie is `SameSite=Lax`, so browsers omit it from forms
-//! of other sites.
+//! Invariant: a form is processed only if its request comes from this origin (`Sec-Fetch-Site`, else
+//! `Origin`), and contains the same token as the browser's `SameSite=Lax` cookie. Otherwise another site
+//! could submit it for a visitor, for example to sign them in to the attacker's account.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

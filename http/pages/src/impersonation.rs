@@ -23,7 +23,8 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-/// Invariant: the record of the link decides where the code goes. No parameter of its URL does.
+/// Invariant: the page ignores all parameters of the flow except the language. The stored link decides where
+/// the login code goes, so an added `redirect_uri` cannot send the impersonation to another application.
 async fn page_of(call: &Call, token: &Secret) -> Result<Page, Error> {
     let flow =
         HostedFlow { language: parameter(&call.query, "lang"), ..HostedFlow::default() }.to("");

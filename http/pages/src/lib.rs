@@ -10,9 +10,9 @@
 //! - Without either, the browser shows the account page. A cookie holds the access token. Scripts
 //!   cannot read the cookie, and no endpoint of the API accepts it.
 //!
-//! Invariant: a `GET` of a page changes nothing and consumes no token. Tokens of mailed links are
-//! in hidden fields of forms, and a `POST` consumes them. They stay in the URL until then, so that a
-//! reload works. The exception is the ticket of an `arrival`, which no link contains.
+//! Invariant: a `GET` changes nothing and consumes no token, because mail scanners open links before the user
+//! does. The token of a mailed link stays in the URL, so that a reload works, until the page's form posts it.
+//! The exception is the ticket of an `arrival`, which no link contains.
 
 pub mod account;
 mod application;

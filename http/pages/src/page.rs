@@ -168,7 +168,8 @@ impl Page {
 
     /// Returns the browser's session in the tenant of the page.
     ///
-    /// Invariant: this is no activity. A public page may have no rate limit, and must then cause no write.
+    /// Invariant: this read does not update the session's last activity. Some public pages have no rate
+    /// limit, so reloading one could otherwise cause unlimited writes.
     pub async fn session(&self, call: &Call) -> Result<Option<SessionCaller>, Error> {
         self.admitted(call, Usage::Passive).await
     }

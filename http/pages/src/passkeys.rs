@@ -38,7 +38,8 @@ pub(crate) const PATH: &str = "/ui/passkeys";
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/ui/sign-in/passkey", Access::Public, Limit::Authentication, log_in),
-        // Decision: the page requests a challenge when it opens, so the request counts as no login attempt.
+        // Decision: this counts in the `api` limit, not as a login attempt. The page requests a challenge
+        // each time it opens, so a few reloads would otherwise block the login.
         post("/ui/sign-in/passkey/begin", Access::Public, Limit::Api, begin_login),
         get(PATH, Access::Session, Limit::Api, show),
         post(PATH, Access::Session, Limit::Api, act),

@@ -36,7 +36,8 @@ pub fn addressed(path: &str) -> Option<(TenantId, ConnectionId)> {
 
 /// Returns the button of the login page for its parameter `connection`.
 ///
-/// Invariant: a link to this page starts no login. Otherwise a hostile provider could replace a visitor's session.
+/// Invariant: the parameter only shows a button, and never starts the login. Otherwise a link could send a
+/// visitor through a hostile provider, which would replace their session with one of its choice.
 pub async fn connection_button(page: &Page, call: &Call) -> Result<Option<ProviderButton>, Error> {
     let id = parameter(&call.query, "connection").and_then(|id| id.parse::<ConnectionId>().ok());
     let Some(id) = id else { return Ok(None) };

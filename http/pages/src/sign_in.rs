@@ -1,6 +1,7 @@
 //! Hosted login page. Its first step asks for the email address or username, and its second one offers the methods.
 //!
-//! Invariant: the second step depends only on the tenant and on the domain of the address, so it reveals no account.
+//! Invariant: the second step depends only on the tenant and on the domain of the email address. If it showed
+//! the methods of the account, anybody could test which email addresses are registered.
 
 use askama::Template;
 use garde::Validate;
@@ -181,7 +182,8 @@ async fn is_login_name(page: &Page, text: &str) -> Result<bool, Error> {
 
 /// Returns the provider to which the login of an application goes at once, because the page would offer nothing else.
 ///
-/// Invariant: a login that has returned from the provider ends on a page, so the browser never loops.
+/// Invariant: a login that has already been to the provider is not sent there again. Otherwise a provider
+/// that rejects the user would cause an endless loop of redirects.
 pub(crate) async fn only_provider(page: &Page, call: &Call) -> Result<Option<String>, Error> {
     let flow = &page.frame.flow;
     let is_of_application = flow.redirect.is_some() || flow.pending.is_some();
@@ -289,7 +291,8 @@ pub async fn render(
 
 /// Renders the login page of a tenant with other settings, as one document without a script.
 ///
-/// Invariant: it omits the product's style sheet, because the console shows it.
+/// Invariant: the preview omits `branding.stylesheetUrl`. The console shows the preview, and must not load
+/// anything from a server that a tenant has chosen.
 pub async fn preview(
     call: &Call,
     tenant: TenantRef,

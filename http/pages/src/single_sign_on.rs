@@ -1,6 +1,7 @@
 //! The way from an email address to single sign-on, on the pages for login and registration.
 //!
-//! Invariant: it depends only on the domain of the email address, and so reveals no account.
+//! Invariant: the result depends only on the domain of the email address. If it depended on the account,
+//! anybody could test which employees are registered.
 
 use janua_http::call::Call;
 use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};

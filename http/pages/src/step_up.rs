@@ -1,7 +1,7 @@
 //! Hosted page on which a signed-in user presents a factor before a sensitive change.
 //!
-//! Decision: it is no login. A login with a password does not ask for a passkey, and a rule such as `ssoRequired` may
-//! refuse a login with one.
+//! Decision: this page is separate from the login, which could not always obtain the factor. A login with a
+//! password does not ask for a passkey, and a rule such as `ssoRequired` may refuse a login with a passkey.
 
 use http::StatusCode;
 use janua_actors::session::SessionCookie;

@@ -313,7 +313,8 @@ fn stopped(mut page: Page, rejection: Rejection) -> Result<Raw, Error> {
 
 /// Offers the login through a connection that was just linked, if its organization requires that login.
 ///
-/// Decision: it needs a click, because it replaces the session of a guest by a restricted one.
+/// Decision: this login starts only after a click. It replaces a guest's session with one that is restricted
+/// to the organization, so the guest would otherwise lose access to the others without warning.
 async fn offer_required_login(page: &Page, call: &Call) -> Result<Option<Raw>, Error> {
     let frame = &page.frame;
     let id = frame.flow.provider.as_ref().and_then(|name| name.parse::<ConnectionId>().ok());

@@ -1,7 +1,8 @@
 //! The test whether `http.public_url` leads to this cluster. Mailed links begin with that URL.
 //!
-//! Invariant: only the response of another server causes a warning. Many nodes cannot reach their own public address, and
-//! a proxy may hide `/health` or demand a login. All of that causes only advice.
+//! Invariant: the test warns only if another server responds, and gives mere advice if the result is unclear.
+//! Many nodes cannot reach their own public URL, and a proxy may hide `/health` or demand a login, so healthy
+//! clusters would otherwise show a permanent warning.
 
 use std::time::Duration;
 

@@ -12,8 +12,8 @@ pub fn name(name: &str, https: bool) -> String {
 
 /// Returns the names and values of the cookies of a request.
 ///
-/// Invariant: only space and tab are trimmed. A browser lets another host set a name with other white space before
-/// `__Host-`.
+/// Invariant: only space and tab are trimmed. Browsers do not protect a `__Host-` name that begins with other
+/// white space, such as U+2000. If we trimmed that, a sibling subdomain could plant a session cookie.
 pub fn all(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
     const BLANKS: [char; 2] = [' ', '\t'];
     let lines = headers.get_all(COOKIE).iter();

@@ -25,7 +25,9 @@ pub fn is_same_origin(headers: &HeaderMap) -> bool {
 
 /// True if a page of another origin has sent a request that needs no CORS preflight: a navigation, a form or the like.
 ///
-/// Invariant: such a request verifies no password. The API requires JSON, and hosted forms require the same origin.
+/// Invariant: no endpoint verifies a password for such a request, because the API requires JSON and hosted
+/// forms require the same origin. These requests have their own rate limit, which would otherwise give an
+/// attacker a second set of guesses.
 pub fn is_foreign_simple_request(headers: &HeaderMap) -> bool {
     const SAFELISTED: [&str; 3] =
         ["application/x-www-form-urlencoded", "multipart/form-data", "text/plain"];

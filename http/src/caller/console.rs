@@ -1,7 +1,8 @@
 //! Administrators: callers with the cookie of the console.
 //!
-//! Invariant: no other origin can use the cookie. It is `SameSite=Strict`, the request must pass the same-origin check,
-//! and the API needs a header that no form can send. Pages below `/console/` have a token in their forms instead.
+//! Invariant: no other origin can use the cookie, or a page that an administrator visits could act with their
+//! role (CSRF). The cookie is `SameSite=Strict`, the request must pass the same-origin check, and the API
+//! needs a header that no form can send. Pages below `/console/` have a token in their forms instead.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use janua_actors::request::administrators::AdministratorCaller;

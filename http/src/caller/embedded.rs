@@ -1,9 +1,10 @@
 //! The application that embeds the node: a caller without a credential.
 //!
-//! Invariant: only [`Listener::Embedded`] has this caller. No socket leads to it, so no header can claim its authority.
+//! Invariant: only [`Listener::Embedded`] creates this caller, and no socket leads to that listener. If a
+//! header selected it, any visitor of the application could send that header and gain full access.
 //!
-//! Decision: its commands are those of the operator, because the application can open the data directory. Like a
-//! backend, it cannot act in a suspended tenant.
+//! Decision: its commands run with the operator's authority. A lower one would protect nothing, because the
+//! application can open the data directory anyway. Like a backend, it cannot act in a suspended tenant.
 
 use http::{HeaderMap, HeaderName};
 use janua_actors::runtime::SessionCaller;

@@ -210,7 +210,9 @@ impl Caller {
 
     /// Returns the authorization of the caller for an endpoint.
     ///
-    /// Decision: a server that also sends the access token of a user keeps its own permissions.
+    /// Decision: if the endpoint does not accept sessions, a request with both a secret key and a user's
+    /// access token acts as the key. A backend that also sends its user's token therefore keeps its own
+    /// permissions.
     pub fn authorization(&self, access: Access) -> Authorization {
         let principal = match (&self.credential, &self.api_key) {
             (Credential::Operator, _) if access.allows_administrators() => Principal::Operator,

@@ -54,7 +54,8 @@ pub(super) async fn for_tenant(
 
 /// Returns the operator as the caller of a starting node's own request.
 ///
-/// Decision: it needs no token. A node stores only the token's hash, and whoever configures a node can replace the token.
+/// Decision: this caller needs no token. The node stores only the token's hash, so it has none to present.
+/// This grants nothing new, because whoever configures a node can replace the token anyway.
 pub(super) async fn for_node(app: &App, claims: &Claims<'_>) -> Result<Caller, Error> {
     let mut caller = Caller::without_credentials();
     caller.credential = Credential::Operator;

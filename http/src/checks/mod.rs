@@ -1,8 +1,9 @@
 //! The fast path of token checks. A repeated check receives its earlier response, until a record that the response
 //! depends on changes, or one of its times arrives. `docs/internals/token-checks.md` describes the design.
 //!
-//! Invariant: a cached response is as linearizable as a computed one. Its dependencies are checked after the lease of
-//! the leader, or after a replica has reached the commit position. It counts in the same rate limit.
+//! Invariant: a cached response is returned only after the leader has confirmed its lease, or the replica has
+//! reached the commit position, and its records are unchanged. Otherwise the cache could accept a token after
+//! its logout has returned. It counts in the same rate limit as a computed response.
 
 mod cache;
 mod key;

@@ -1,7 +1,8 @@
 //! Sections of the configuration document. A capability registers one for each type of resource.
 //!
-//! Decision: a section never computes a difference. The planner saves each resource in a draft of the records, and
-//! compares the lists before and after. Defaults and spellings are therefore those of the endpoints.
+//! Decision: a section never computes a difference itself. The planner saves each resource in a draft of the
+//! records, and compares the lists before and after. Otherwise each section would have to repeat the defaults
+//! and normalization of its endpoints, or report changes that are none.
 
 mod plan;
 

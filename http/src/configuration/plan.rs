@@ -93,8 +93,8 @@ impl<'r> Plan<'r> {
 
     /// Applies a command to the planned records, and adds it to the change of the current resource.
     ///
-    /// Decision: the draft has the operator's authority, because a dry run needs no permission to write.
-    /// The log entry runs the command as the caller.
+    /// Decision: the draft runs with the operator's authority, so that a caller who may only read can still
+    /// get a plan. This grants nothing, because the real log entry runs the command as the caller.
     pub fn run<C: Command>(&mut self, command: C) -> Result<C::Reply, RequestError> {
         let encoded = EncodedCommand::new(&command)?;
         let node = self.tenant.node();

@@ -1,6 +1,8 @@
 //! Recognition of the requests that belong to a login through a connection. They count in the bucket `sso`.
 //!
-//! Invariant: no request in that bucket checks a password, or mails a link or a code.
+//! Invariant: no request in that bucket checks a password, or mails a link or a code. Its limit is large
+//! enough for an office behind one IP address, and would otherwise give an attacker many more guesses and
+//! mails.
 
 use http::HeaderMap;
 use janua_base::email::EmailAddress;

@@ -1,6 +1,7 @@
 //! The responses to forwarded requests that run once. The forwarding node fetches one again if a connection has lost it.
 //!
-//! Invariant: responses hold secrets, such as tokens and backup codes. They stay in memory, and for seconds only.
+//! Invariant: these responses stay in memory, and only for seconds. They contain secrets such as tokens and
+//! backup codes, which anybody with a disk or a backup could read if they were stored.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;

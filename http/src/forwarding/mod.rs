@@ -4,17 +4,18 @@
 //!
 //! A node with a replica answers reads itself (`replica`).
 //!
-//! Decision: an endpoint does not declare its leader. The runtime returns an error for a
-//! tenant with a leader on another node. The caller's authentication or the handler then stops, and
-//! the whole request runs again on the leader. After its first write, a request stays on its node instead
+//! Decision: an endpoint does not declare its shard, because the tenant is often known only after
+//! authentication. The runtime returns an error if another node leads the tenant, and the whole request then
+//! runs again there. After its first write, a request stays on its node, or it would take effect twice
 //! (`steps::once`). That node keeps the response for a short time, in case a connection loses it (`kept`).
 //!
-//! Decision: one hop. A node that receives a forwarded request and does not lead the shard replies
-//! with that fact. The first node follows the leader until the client's deadline.
+//! Decision: a forwarded request is never forwarded again, so nodes that disagree about the leader cannot
+//! pass it in a circle. A node that does not lead the shard says so in its reply, and the first node retries
+//! at the leader until the client's deadline.
 //!
-//! Decision: a request is counted once, by the first node that resolved its tenant. This is the
-//! leader of the tenant, and the count is forwarded with the request. A caller that cannot be
-//! identified without any tenant is counted on the node that determined this.
+//! Decision: the tenant's leader counts a request in the rate limit, and the result travels with the request
+//! if it is forwarded again. With a counter on each node, a client could multiply its limit by using all
+//! nodes. A request that fails before any tenant is known counts on the node that rejects it.
 
 mod codec;
 mod kept;

@@ -1,8 +1,9 @@
 //! Requests that change nothing, which this node's replica serves instead of the leader. The replica identifies the caller,
 //! has the leader count the request, waits for the leader's commit position, and runs the usual pipeline.
 //!
-//! Invariant: a replica only accepts. It returns a success or a redirect, or the leader's verdict that a rate limit is
-//! exhausted. Every other request is forwarded, with its count if it has one.
+//! Invariant: a replica returns only a success, a redirect, or the leader's verdict that a rate limit is
+//! exhausted. It forwards every other request, with its count if it has one. Only the leader can commit an
+//! expiry, so a session that a replica rejected could otherwise be accepted again later.
 
 use std::pin::pin;
 

@@ -1,7 +1,8 @@
 //! Requests below the `issuerPath` of a tenant.
 //!
-//! Decision: the receiving node replaces that path by `/tenants/ID`, so each endpoint has one route. It may have no
-//! replica of the tenant. The node that serves the request therefore compares the sent path, which a header carries.
+//! Decision: the receiving node rewrites that path to `/tenants/ID`, so each endpoint needs only one route.
+//! That node may have no replica of the tenant, and so cannot check the path. It passes the original in a
+//! header for the serving node to compare. Otherwise any realm name would be accepted.
 
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Uri};

@@ -13,8 +13,8 @@ use crate::response::output::Response;
 
 /// Returns the redirect for a page that was opened at another loopback name.
 ///
-/// Decision: the port stays, because another one may be a further node or the mapped port of a container. There, only
-/// the navigation of a browser is redirected.
+/// Decision: the redirect keeps the port, because a port other than the public one may belong to another node
+/// or to a container's port mapping. At such a port, only the navigation of a browser is redirected.
 pub(crate) fn redirect(app: &App, endpoint: &Endpoint, request: &RequestHead) -> Option<Response> {
     let headers = &request.headers;
     let is_file = endpoint.access == Access::Service

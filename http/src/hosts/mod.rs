@@ -1,7 +1,8 @@
 //! Requests at the host of a tenant, the redirect of its browsers from other hosts, and the hosts that serve no pages.
 //!
-//! Invariant: the node that receives a request writes the tenant of its `Host` into `X-Tenant-ID`. All rules for that
-//! header then apply, on every node and in the cache of token checks.
+//! Invariant: the node that receives a request writes the tenant of its `Host` into `X-Tenant-ID`. Forwarding
+//! and the cache of token checks then need no rules for hosts. Otherwise a response that was cached at one
+//! tenant's host could be returned at another's.
 
 pub(crate) mod issuer_path;
 pub(crate) mod loopback;
@@ -118,7 +119,8 @@ impl Site {
 
 /// True if a listener answers 404 for a path, although it may have a route.
 ///
-/// Decision: the IP address of the peer does not count. Behind a local proxy, every request comes from loopback.
+/// Decision: there is no exception for a peer on loopback. Behind a local proxy every request comes from
+/// there, so the metrics would be public again.
 fn is_hidden(app: &App, listener: Listener, path: &str) -> bool {
     match listener {
         Listener::Public => {
@@ -275,7 +277,8 @@ pub(crate) async fn redirect_to_own(
 
 /// Answers every request at a former host of a tenant.
 ///
-/// Invariant: no redirect leads to another tenant. At the cluster's host, its URL must therefore name the tenant.
+/// Invariant: a redirect to the cluster's host names the tenant in its URL, or the request gets 404.
+/// Otherwise the users of the former host would land on the sign-in page of the default tenant.
 fn redirect_from_former(
     app: &App,
     former: &TenantHost,

@@ -1,8 +1,8 @@
 //! Redirects to the host of a tenant. Behind a proxy that replaces `Host`, they would repeat without end.
 //!
-//! Decision: such a proxy may add no header. A redirect that one client repeats therefore gains a query parameter, which
-//! the right host ignores. A request that returns with it proves the loop, and receives a page. Other redirects keep
-//! their URL, so that the parameter stays out of bookmarks.
+//! Decision: the loop is detected by a query parameter, because such a proxy may add no header that reveals
+//! it. When a client repeats a redirect, the parameter is added. If a request then returns with it, it
+//! receives an error page. Other redirects keep their URL, so that the parameter stays out of bookmarks.
 
 use http::header::LOCATION;
 use http::{HeaderValue, StatusCode};

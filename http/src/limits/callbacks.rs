@@ -4,8 +4,9 @@
 //! token endpoint. A network may therefore fail only as often as `limits.authentication` allows. The callback of a
 //! tenant's provider needs no such limit, because each one counts in `auth`.
 //!
-//! Invariant: a network runs no more callbacks at once than may still fail, so parallel requests gain nothing. Further
-//! ones wait instead of failing, because a whole office may return from its provider in the same second.
+//! Invariant: a network runs no more callbacks at once than it has failures left. Otherwise a burst of
+//! invented codes would reach the provider before the first failure is counted. Further callbacks wait
+//! instead of failing, because a whole office may return from its provider in the same second.
 //!
 //! Decision: the failures have a counter of their own. Otherwise mistyped passwords would block the single sign-on of
 //! everybody at that IP address. Each connection has its own too, because a broken or hostile provider would otherwise

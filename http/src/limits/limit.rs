@@ -13,8 +13,10 @@ pub enum Limit {
     Api,
     /// `api`, for a logout or revocation. Beyond the limit, it is 429 only if it fails for another reason as well.
     ///
-    /// Invariant: another holder of the credential cannot prevent it. Its writes are bounded by the things that it can
-    /// revoke. A handler calls `Call::require_within_limit` before any other work.
+    /// Invariant: a valid revocation succeeds even above the limit. Otherwise a thief with the same
+    /// credential could use up the limit, and keep the user from signing out. Each credential can be revoked
+    /// only once, which bounds the writes. A handler calls `Call::require_within_limit` before any other
+    /// work.
     Revocation,
     /// A separate bucket for the clients of a protocol and for secret keys. Other callers count in `api`.
     Clients(&'static Bucket),

@@ -1,6 +1,8 @@
 //! Rate limits of the requests that an application sends for its visitors.
 //!
-//! Invariant: a visitor exhausts neither the limit of the application's secret key, nor that of its IP address.
+//! Invariant: these requests do not count toward the limit of the application's secret key or IP address.
+//! Otherwise one visitor could use up that limit, for example with forged tokens, and block the logins of all
+//! others.
 
 use super::RateLimitSubject;
 use crate::error::Error;

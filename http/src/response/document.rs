@@ -78,7 +78,9 @@ impl Document {
 
     /// Returns the parts of the content, with another URL in place of the cluster's.
     ///
-    /// Invariant: they share the document's memory, because anybody may request it without a limit, and never read it.
+    /// Invariant: the parts point into the shared document instead of copying it. Anybody may request it
+    /// without a rate limit, so clients that never read their responses could otherwise fill the memory with
+    /// copies.
     fn replace(&self, cluster_url: &str, url: &str) -> Vec<Bytes> {
         let parts = self.around_url.get_or_init(|| {
             let text = std::str::from_utf8(&self.plain).unwrap_or_default();

@@ -1,6 +1,8 @@
 //! The TLS handshake, and the choice of its certificate.
 //!
-//! Invariant: a handshake only reads this node's replica. It needs no quorum, and causes no order.
+//! Invariant: a handshake only reads this node's replica, so TLS keeps working without a quorum. It never
+//! orders a certificate, because anybody can name any host in a handshake, and could use up the rate limits
+//! of the certificate authority.
 
 use std::sync::Arc;
 use std::{fmt, io};

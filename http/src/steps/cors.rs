@@ -11,9 +11,9 @@
 //! The rules of the named tenant then apply to the response of the actual request. This is safe: a
 //! page can only send credentials that it already has.
 //!
-//! Decision: if the leader of a tenant is unavailable, the settings of this node's replica apply. A
-//! page can then read that the service is unavailable. The replica also decides preflights, because
-//! the leader checks the actual request.
+//! Decision: if the tenant's leader is unavailable, the settings in this node's replica apply. Without CORS
+//! headers, a page would see a network error instead of the 503. The replica also decides preflights, which
+//! is safe because the leader checks the actual request.
 
 use std::sync::Arc;
 

@@ -1,6 +1,7 @@
 //! Rejection of requests that a foreign page causes with images, scripts and similar elements (Fetch Metadata).
 //!
-//! Invariant: the check precedes authentication and rate limits. Such requests therefore use up no limit of the visitor.
+//! Invariant: this check runs before authentication and rate limits. Otherwise a page with many `<img>` tags
+//! that point at Janua could use up the limits of its visitors, and block their logins.
 
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderName};

@@ -95,7 +95,8 @@ fn check_host(request: &RequestHead, version: Version) -> Result<(), Error> {
 
 /// Accepts only loopback hosts, and those of the configured URLs.
 ///
-/// Invariant: no web page reaches a development server by resolving its own name to a loopback address (DNS rebinding).
+/// Invariant: a development server rejects every other `Host`. Otherwise a web page that the developer visits
+/// could resolve its own name to 127.0.0.1, and call the server as its own origin (DNS rebinding).
 fn check_host_of_dev_server(app: &App, request: &RequestHead) -> Result<(), Error> {
     let configured = [app.settings.public_url.as_str(), app.settings.console_url()];
     let is_own = |url: Url| {

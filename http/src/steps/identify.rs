@@ -61,8 +61,9 @@ pub(crate) async fn caller<'a, B: Stream>(
 
 /// Returns the caller, and the address that it states for a visitor.
 ///
-/// Invariant: a key in `X-Janua-Application-Key` ends here, so the request has neither its rights nor its rate limit.
-/// It only lets the application record events of the visitor.
+/// Invariant: a key in `X-Janua-Application-Key` is removed from the caller here, and only lets the
+/// application record events of the visitor. Otherwise the visitor's request would have the key's
+/// permissions, and could use up its rate limit.
 fn for_visitor(
     endpoint: &Endpoint,
     mut caller: Box<Caller>,

@@ -40,7 +40,8 @@ pub struct PageQuery {
 
 /// Identifier of a list with its filters. Each cursor of the list begins with it.
 ///
-/// Invariant: a list rejects the cursor of another one, whose position would skip items.
+/// Invariant: a list rejects a cursor from another list, or from other filters. Continuing at that position
+/// would silently skip items.
 pub struct ListId(String);
 
 impl ListId {

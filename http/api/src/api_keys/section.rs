@@ -58,7 +58,8 @@ impl Section for ApiKeySection {
             return Ok(plan.run(create)?.id.to_string());
         };
         let (update, mut rotate) = ApiKeys::prepare_replace(&before, new, given)?;
-        // Invariant: a secret gains no scope because its key has a name that a document uses.
+        // Invariant: if a document adopts an existing key by its name and adds scopes, the key gets a new
+        // secret. Otherwise somebody could create a weak key with that name in advance, and gain the scopes.
         let is_adopted = plan.view().managed_by(ApiKey::SECTION, &before.id.to_string())?.is_none();
         let adds_scopes = update.scopes.as_ref().is_some_and(|all| !before.scopes.cover_all(all));
         if is_adopted && adds_scopes && lacks_secret {

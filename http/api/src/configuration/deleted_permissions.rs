@@ -1,6 +1,7 @@
 //! The list `deletedPermissions`: the built-in permissions that a tenant does not have.
 //!
-//! Decision: the list has no marks, because nothing restores a built-in permission.
+//! Decision: unlike resources, these deletions are not marked with the document's source. A mark serves to
+//! undo an entry that leaves the document, and a deleted built-in permission cannot be restored.
 
 use std::collections::BTreeSet;
 

@@ -39,7 +39,9 @@ impl Inventory {
             }
             all.push(inventory);
         }
-        // Invariant: only a key of the document itself takes the references to the group of a directory.
+        // Invariant: if another group has the name of a directory's group as its key, the name resolves to
+        // neither, unless this document defines that key. Otherwise a second document could redirect a
+        // reference, such as `mfaGroups: [staff]`, to a group of its own.
         for group in groups.into_iter().filter(|group| group.require_unmanaged().is_err()) {
             keys.directory_groups.insert(group.id.to_string(), group.name.clone());
             let id = group.id.to_string();
@@ -196,7 +198,9 @@ impl Keys {
 
     /// Returns the groups of directories among resolved fields, for their mark.
     ///
-    /// Invariant: a name keeps the group of the `former` mark. A directory can rename it, and give the name to another.
+    /// Invariant: a name must still refer to the group that it referred to at the last apply, which `former`
+    /// records. A directory can rename a group and give its name to another, whose members would then gain
+    /// the access that the document grants.
     pub fn directory_groups(
         &self,
         fields: &Value,

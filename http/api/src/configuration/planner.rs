@@ -59,8 +59,9 @@ pub(super) async fn apply(
 
 /// Gives a conflict with stored records another code than a fault of the document, for a starting node.
 ///
-/// Decision: a tenant without an applied document still has its defaults, which admit everybody. There, each conflict
-/// is a fault too, such as an unknown or reserved name.
+/// Decision: until a tenant's first document is applied, a conflict such as an unknown or reserved name
+/// counts as a fault too. A starting node only warns of conflicts, and would then serve the tenant with its
+/// defaults, which let anybody register.
 async fn classify(tenant: &TenantRef, error: Error) -> Result<Error, Error> {
     let status = error.code().status();
     if !status.is_client_error() || status == StatusCode::TOO_MANY_REQUESTS {
@@ -155,7 +156,8 @@ async fn rehearse(
             _ => Ok(()),
         }
     };
-    // Decision: the limits of an entry bound this work. At the priority of scans, a busy node would never finish it in time.
+    // Decision: the dry run uses an ordinary blocking thread, because the size limits of a log entry bound
+    // its work. At the low priority of scans, a busy node would never finish it in time.
     task::named("dry run").spawn_blocking(run).await?
 }
 
@@ -240,7 +242,9 @@ impl<'r> Planner<'r> {
 
     /// Lists a change, unless it is an update of nothing.
     ///
-    /// Invariant: the entity tag covers `values`, and does not depend on whether a secret has changed.
+    /// Invariant: the entity tag covers `values`, so `If-Match` fails if the document differs from the
+    /// reviewed plan. It does not cover `secrets`, because the tag would then reveal whether a guessed secret
+    /// is the stored one.
     pub fn report(&mut self, mut change: Change, values: &Value, secrets: Vec<String>) {
         let is_empty =
             |change: &Change| change.action == Action::Update && change.fields.is_empty();

@@ -168,7 +168,8 @@ impl Planner<'_> {
         if self.options.compares_secrets {
             self.skip_ended_secrets(inventory, key, &mut fields)?;
         } else if let Value::Object(fields) = &mut fields {
-            // Invariant: only a caller who may change the resource learns whether a given secret is or was a stored one.
+            // Invariant: secrets are compared only for a caller who may write. Otherwise a key with only
+            // `tenant:read` could use dry runs to test whether a guess is or was a stored secret.
             let key_field = inventory.section.outline.key_field;
             fields.retain(|name, _| {
                 key_field == Some(name.as_str()) || !ROTATING_SECRETS.contains(&name.as_str())
@@ -190,7 +191,8 @@ impl Planner<'_> {
 
     /// Removes an ended secret from the fields, so that the stored one stays. Without a stored one, it is an error.
     ///
-    /// Invariant: neither `force` nor a higher revision makes an exception.
+    /// Invariant: a replaced or revoked secret never returns, even with `force` or a higher revision. It may
+    /// have leaked, and applying an old file must not make it valid again.
     fn skip_ended_secrets(
         &mut self,
         inventory: &Inventory,

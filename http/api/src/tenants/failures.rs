@@ -36,8 +36,9 @@ pub(super) async fn show(call: Call, _: Empty) -> Result<Data<TenantFailures>, E
 
 /// Returns the problems of the cluster that affect the tenant of the request.
 ///
-/// Invariant: a tenant reads the operator's text only if the subject is its own. Other texts name nodes and paths, and the
-/// reply of the cluster's mail server may concern another tenant.
+/// Invariant: a tenant sees the original text only for its own certificate or quota, and a fixed notice for
+/// the rest. The other texts name nodes and paths, and a reply of the shared mail server may concern another
+/// tenant.
 async fn affecting_tenant(call: &Call, problems: &[Problem]) -> Result<Vec<Problem>, Error> {
     let tenant = call.tenant()?;
     let has_own_delivery = tenant.settings().await?.mail.has_own_delivery();

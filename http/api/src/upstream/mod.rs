@@ -349,8 +349,9 @@ async fn redirect_callback(
 /// True if a callback has failed because the provider has not confirmed its code. An invented code can also cause a
 /// server error there.
 ///
-/// Decision: no other error counts. An unknown `state` causes no call, and any page could send it from a visitor's
-/// browser. A rule about accounts, such as a full organization, can reject many honest employees at once.
+/// Decision: only these errors count toward the limit of failed callbacks. An unknown `state` causes no call
+/// to the provider, and any page could send it from a visitor's browser to use up the limit. A rule about
+/// accounts, such as a full organization, can reject many honest employees at once.
 fn is_unconfirmed(error: &RequestError) -> bool {
     matches!(
         error,

@@ -65,7 +65,8 @@ function useForm(action, onDone, onFailure) {
     if (form.error) return setError(form.error);
     const question = action.question?.(form.values);
     if (question && !confirm(question)) return;
-    // Invariant: a retry of the same input sends the same key, so the action takes effect once.
+    // Invariant: a retry of the same input sends the same idempotency key. Otherwise a second click after a
+    // lost response would create the resource twice.
     const input = JSON.stringify(form.submitted);
     if (attempt.current?.input !== input) attempt.current = { key: newIdempotencyKey(), input };
     setBusy(true);

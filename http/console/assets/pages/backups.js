@@ -118,7 +118,10 @@ function firstBackup() {
 
 /** @typedef {Awaited<ReturnType<typeof createRecoveryKey>>} RecoveryKey */
 
-/** Invariant: the operator has stored the key before the cluster encrypts anything to it. */
+/**
+ * Invariant: the recovery key is activated only after the operator confirms that they have stored it. The
+ * server never receives the key, so backups could otherwise be encrypted with one that nobody has.
+ */
 function FirstBackup() {
   const [key, setKey] = useState(/** @type {RecoveryKey | false | undefined} */ (undefined));
   useEffect(() => void createRecoveryKey().then(setKey, () => setKey(false)), []);

@@ -1,6 +1,7 @@
 //! The documentation, to which the console links. It needs neither a login nor a quorum.
 //!
-//! Decision: the program contains the pages. They therefore match its version, and need no other server.
+//! Decision: the pages are compiled into the program. They therefore describe the running version, and also
+//! work on a network without internet access.
 
 mod contents;
 mod markdown;
@@ -38,7 +39,8 @@ static SITE: LazyLock<Site> = LazyLock::new(|| Site::new(Host::Node));
 
 /// The response for each path. The first request creates it.
 ///
-/// Invariant: the paths are fixed, so anonymous requests cause bounded work and memory.
+/// Invariant: the cache has one entry for each known path, and a request never adds one. These endpoints have
+/// no login and no rate limit, so invented paths could otherwise fill the memory.
 static DOCUMENTS: LazyLock<HashMap<String, OnceLock<Option<Document>>>> =
     LazyLock::new(|| SITE.paths().map(|path| (path.to_owned(), OnceLock::new())).collect());
 

@@ -1,6 +1,7 @@
 //! The files of the documentation, as a browser receives them.
 //!
-//! Invariant: all addresses are relative, so the site works below any path.
+//! Invariant: all links are relative. The site can be served below any path, such as `/console/docs/` behind
+//! a proxy with a base path, where absolute links would break.
 
 use std::collections::BTreeMap;
 

@@ -69,7 +69,8 @@ async fn start(call: &Call, sent: &str, arrival: Arrival, is_sign_up: bool) -> R
         let callback = authorization_parameters::callback(&provider, &client, &source.text)?;
         Ok::<_, OAuthError>((client, source, callback))
     };
-    // Invariant: no redirect happens before the client and its redirect URI are verified.
+    // Invariant: errors are shown on a page until the client and its redirect URI are verified. Redirecting
+    // them earlier would make this endpoint an open redirect (RFC 6749 §4.1.2.1).
     let (client, Source { text, pushed }, callback) = match trusted.await {
         Ok(trusted) => trusted,
         Err(error) => return views::problem(&first_page(call, sent).await?, subject, error),

@@ -1,7 +1,8 @@
 //! Responses to a client through the browser: codes, errors (RFC 6749 §4.1.2), SAML responses, and the return after a logout.
 //!
-//! Invariant: [`Departure::send`] is the only way from a page to a client. Anybody can register a client with any URI.
-//! Such a client therefore receives no form, and a redirect only after a grant or a click of this user.
+//! Invariant: every response to a client goes through [`Departure::send`]. It gives a self-registered client
+//! no form post, and a redirect only after this user's grant or click. Anybody can register such a client
+//! with any URI, and could otherwise use Janua as an open redirect.
 
 use askama::Template;
 use http::header::CONTENT_SECURITY_POLICY;

@@ -25,7 +25,9 @@ pub(crate) async fn open_account(call: &Call) -> Result<Raw, Error> {
     page.go_to(ACCOUNT).map(Raw)
 }
 
-/// Invariant: the link leads only to a URL that may receive the codes of a client of the backend, or to its home page.
+/// Invariant: the link leads only to a valid redirect URI or the home page of a client that is not
+/// self-registered. Anybody can write `referrer_uri`, and could otherwise put a link to a phishing site on
+/// the account page.
 async fn way_back(call: &Call) -> Result<Option<Departure>, Error> {
     let provider = protocol::provider(call)?;
     let Some(id) = parameter(&call.query, "referrer").filter(|id| !id.contains("://")) else {

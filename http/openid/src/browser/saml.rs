@@ -90,7 +90,8 @@ async fn receive(call: &Call, sent: &str, arrival: Arrival) -> Result<Raw, Error
     logout::limit_without_session(call)?;
     let provider = protocol::provider(call)?;
     let page = first_page(call, sent).await?;
-    // Decision: no XML is parsed above the limit. The account page reports it, and offers a logout.
+    // Decision: above the rate limit, the request goes to the account page unparsed, because parsing XML is
+    // expensive. It may have been a logout, so that page reports the limit and still lets the user sign out.
     if call.require_within_limit().is_err() {
         return page.go_to("/ui/account").map(Raw);
     }

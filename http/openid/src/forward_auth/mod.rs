@@ -1,6 +1,7 @@
 //! Forward authentication: the endpoints that a reverse proxy calls for each request to an application.
 //!
-//! Invariant: a proxy passes the request on after every status 2xx. Only [`accept`] returns one.
+//! Invariant: only [`accept`] returns a 2xx status. A proxy lets the request through after any 2xx, so even a
+//! page such as "You are signed out" with status 200 would admit the visitor.
 
 mod problem;
 mod protocol;
@@ -46,7 +47,8 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
     let caller @ ProxyCaller { site, family, is_logout } = ProxyCaller::of(&call)?;
     let headers = &*call.headers;
     let no_cookie = || SiteCookie::Family.set(site, "", 0);
-    // Invariant: nothing precedes the logout. A thief could otherwise use up its rate limit.
+    // Invariant: the logout runs before any check of the rate limit. Otherwise a thief with a copy of the
+    // cookie could use up the limit, and keep the user from signing out.
     if *is_logout {
         let url = Box::pin(site.log_out(&call.context(), family.as_ref())).await?;
         return redirect(url, no_cookie());
@@ -59,7 +61,8 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
         (None, Some(family)) => site.check(family, address).await?,
         (None, None) => VisitorCheck::Ended,
     };
-    // Decision: some proxies keep the visitor's value if ours is empty, such as Caddy 2.10 to 2.11.1.
+    // Decision: a request that already has an identity header is rejected. Some proxies, such as Caddy 2.10
+    // to 2.11.1, keep the visitor's value if ours is empty, so the application would trust a forged header.
     if let Some(name) = headers.keys().find(|name| site.is_identity_header(name)) {
         return Err(Error::invalid(vec![Detail::new(
             name.as_str(),
@@ -103,8 +106,9 @@ fn accept(identity: IdentityHeaders) -> Result<Raw, Error> {
     Ok(Raw(response))
 }
 
-/// Decision: after an invalid code the browser returns to its page, which starts a new login. Two tabs that open at the
-/// same moment receive different binding cookies, and only one remains. A browser without cookies would never stop.
+/// Decision: an invalid code returns the browser to its page, which starts a new login. This happens when two
+/// tabs open at once, and one overwrites the other's binding cookie. A missing cookie is an error instead,
+/// because a browser that blocks cookies would loop forever.
 async fn finish_login(call: &Call, ProxyCaller { site, .. }: &ProxyCaller) -> Result<Raw, Error> {
     let uri = String::from_utf8_lossy(original_uri(&call.headers));
     let (_, query) = uri.split_once('?').unwrap_or_default();

@@ -130,7 +130,9 @@ impl ClientSaml {
         let Some(xml) = self.metadata_xml.take() else { return Ok(()) };
         let metadata = provider.read_saml_metadata(xml).await?;
         let before = stored.and_then(|it| it.saml.as_deref());
-        // Invariant: the entity id selects the client's own roles, so the application must not choose it.
+        // Invariant: metadata alone cannot change the entity id of a client with `roleClaims`. That id
+        // selects which roles are the client's own, so an application could otherwise read the roles of
+        // another by naming its id.
         if stored.is_some_and(|it| it.role_claims.is_some())
             && self.entity_id.is_none()
             && before.is_some_and(|it| it.entity_id != metadata.entity_id())

@@ -40,7 +40,8 @@ fn decode_basic(encoded: &str) -> Option<(String, Vec<Secret>)> {
 
 /// Returns the client that a request names. Nothing is verified.
 ///
-/// Invariant: it is the client that the handler uses. A credential that the endpoint ignores selects no rate limit.
+/// Invariant: this reads only the credential that the endpoint's handler uses. Otherwise a caller could add a
+/// second, ignored credential, and have its requests counted in another client's rate limit.
 pub(super) fn claimed_client(
     endpoint: &Endpoint,
     headers: &HeaderMap,

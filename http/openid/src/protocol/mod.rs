@@ -1,7 +1,8 @@
 //! The protocol of the endpoints for OAuth clients: the tenant in the path, all origins, and the errors of RFC 6749.
 //!
-//! Decision: the protocol only reads which client a request claims to be, for the rate limit. The handler authenticates
-//! it afterwards, because that may fetch keys and spend an assertion.
+//! Decision: the rate limit uses the client that a request claims to be, and the handler authenticates it
+//! only afterwards. Authentication may fetch keys and record a used assertion, which must not happen for a
+//! request above the limit.
 
 mod credentials;
 mod errors;
@@ -98,7 +99,9 @@ impl Protocol for OAuthProtocol {
         Some("WWW-Authenticate, DPoP-Nonce, Retry-After, X-Request-ID")
     }
 
-    /// Decision: some libraries always send credentials, such as keycloak-js. These endpoints ignore cookies.
+    /// Decision: these endpoints allow CORS requests with credentials. Some libraries, such as keycloak-js,
+    /// always send them, and the browser would otherwise block the response. This is safe, because the
+    /// endpoints ignore cookies.
     fn allows_credentials<'a>(
         &self,
         app: &'a App,

@@ -273,7 +273,8 @@ fn signed_out(page: &Page, call: &Call) -> Result<Raw, Error> {
 
 /// Ends the session of the browser's cookie, if there is one.
 ///
-/// Decision: this includes a session that a rule for logins rejects. It would return once that rule is lifted.
+/// Decision: this also ends a session that a login rule currently rejects. Otherwise the user would appear to
+/// be signed out, and the session would work again once the rule is lifted.
 pub async fn sign_out(call: &Call, tenant: &TenantRef) -> Result<(), Error> {
     let cookie = Cookie::Session(tenant.id()).of(&call.app, &call.headers);
     let cookie = cookie.and_then(|cookie| parse_cookie(tenant.number(), &Secret::given(&cookie)));

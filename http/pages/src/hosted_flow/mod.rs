@@ -69,7 +69,8 @@ pub struct HostedFlow {
     pub return_to: Option<String>,
     /// Request of another site that waits at `return_to` for the login. It is `<receiver>.<opaque text>`.
     ///
-    /// Invariant: the arrival at `return_to` proves nothing. That endpoint checks the session and the time of its login.
+    /// Invariant: the endpoint at `return_to` checks the session and the time of its login itself. A user can
+    /// open that URL directly, and would otherwise satisfy `prompt=login` without signing in.
     pub pending: Option<String>,
     /// Initial value of the address field.
     pub login_hint: Option<String>,
@@ -246,7 +247,9 @@ impl HostedFlow {
 
     /// Returns the name of the application that receives the login, or else its [host](receiver_of).
     ///
-    /// Invariant: `/ui/authorize` rejects a pending request whose receiver was changed. No other address checks it.
+    /// Invariant: the name in `pending` is shown only if the flow returns to `/ui/authorize`, which rejects a
+    /// request whose name was changed. No other endpoint checks it, so a crafted link could otherwise show a
+    /// trusted name for a login that goes elsewhere.
     pub fn receiver(&self) -> Option<String> {
         if let Some(application) = self.sdk_application() {
             return Some(application.name.clone());

@@ -98,7 +98,8 @@ impl Batch {
 
     /// Invites several addresses. A failure of the server ends the attempts.
     ///
-    /// Invariant: each address counts in the rate limits and budgets like a request of its own.
+    /// Invariant: each email address counts in the rate limits and budgets like a separate request. Otherwise
+    /// a form with many addresses would multiply the mails that one user can send.
     pub(super) async fn invite_all(&self, selected: &Selected, addresses: Vec<String>) -> Outcome {
         let Selected { call, page, .. } = selected;
         let subject = call.caller.rate_limit_subject(CountedFor::Server, Network::of(call.client));

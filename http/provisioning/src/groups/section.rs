@@ -94,7 +94,9 @@ impl Section for GroupSection {
             )
             .into());
         }
-        // Invariant: a key keeps its group. A directory can rename it, and give the name to another.
+        // Invariant: the document's `name` must match that of the stored LDAP group. A directory can rename
+        // the group and give its name to another, and the document would then name one group while it grants
+        // access to the other.
         if let Some(stored) = in_ldap.filter(|stored| stored.name != group.name) {
             let rule = format!("must be \"{}\", as in the directory", stored.name);
             return Err(RequestError::conflict("name", rule).into());

@@ -1,6 +1,7 @@
 //! Bulk requests (RFC 7644 §3.7).
 //!
-//! Decision: the operations are stored together or not at all. If one fails, the others have the status 424.
+//! Decision: the operations are stored together or not at all, so a client can retry the whole request
+//! without finding out which part was applied. If one fails, the others have the status 424.
 
 use http::StatusCode;
 use janua_http::call::Call;

@@ -1,6 +1,7 @@
 //! Users and groups in the OpenAPI document. Their schemas derive from those at `/scim/v2/Schemas`.
 //!
-//! Decision: the schemas require no attribute, because a request can select the attributes of its response.
+//! Decision: the schemas mark no attribute as required. A request can omit any of them from its response with
+//! `attributes`, and a generated client would reject that response.
 
 use janua_http::request::input::{Describe, Schemas};
 use janua_http::types::fields::string;

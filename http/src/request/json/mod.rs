@@ -32,7 +32,8 @@ const MAX_VALUES: usize = 80_000;
 
 /// Decodes a body that is one JSON object.
 pub fn decode<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
-    // Decision: both attempts use the same deserializer, because each type compiles once for each deserializer.
+    // Decision: both attempts deserialize from a `Value`. Serde generates code for each pair of request type
+    // and deserializer, so a second deserializer would double that code.
     let convert = |json: Value| serde_path_to_error::deserialize(json).map(|Object(value)| value);
     convert(parse(body)?).or_else(|_| {
         // Some languages write every number as a floating-point number.

@@ -16,7 +16,8 @@
 //! Decision: an invalid value does not fail the deserialization. The field keeps the violation, so that
 //! one response lists all invalid fields.
 //!
-//! Invariant: the schema of a rule accepts every value that the rule accepts. It may accept more.
+//! Invariant: the schema of a rule accepts every value that the rule accepts, and may accept more. Otherwise
+//! a client that validates against the OpenAPI document would refuse to send valid requests.
 
 mod claims;
 mod contact;

@@ -124,7 +124,8 @@ struct OverviewOrganization {
 impl SessionOverview {
     /// Converts an overview.
     ///
-    /// Decision: only an upload is a logo. The server of any other URL would see who views the application's pages.
+    /// Decision: only an uploaded logo is returned. An owner could otherwise set a URL on their own server,
+    /// and log the IP address of everybody who views the application's pages.
     pub fn of(tenant: &TenantRef, overview: Overview) -> Self {
         let shown = |Organization { id, name, slug, logo, .. }: Organization| {
             let logo = tenant.uploaded_picture_url(logo.as_deref());

@@ -1,6 +1,7 @@
 //! The response to a session check.
 //!
-//! Decision: this most frequent response is serialized here, because the crates of endpoints are optimised for size.
+//! Decision: this response is serialized in this crate, because it is the most frequent one. The crates of
+//! the endpoints are optimised for size, so the same code would be slower there.
 
 use std::sync::Arc;
 

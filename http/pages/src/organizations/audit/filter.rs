@@ -82,7 +82,8 @@ impl Filter<'_> {
 
     /// Adds the organization and the person to the conditions. An event has to match one of the results.
     ///
-    /// Invariant: an address outside the organization has the same result as one without an account.
+    /// Invariant: an email address outside the organization gives the same result as one without an account.
+    /// Otherwise any owner could use this filter to test who is registered in the tenant.
     pub async fn resolve(
         self,
         selected: &Selected,

@@ -1,6 +1,8 @@
 //! Hosted page with the audit log of an organization, and its export as CSV.
 //!
-//! Invariant: both show only the events and names that `POST /audit/events` returns to the visitor.
+//! Invariant: both show only the events and names that `POST /audit/events` returns to the visitor. Otherwise
+//! the page would be a way around the API's restrictions, for example to the logins and IP addresses of
+//! guests.
 
 mod csv;
 mod entry;
