@@ -17,8 +17,9 @@ use janua_http::server::{BoxedBody, Mount};
 
 use crate::web::requests::PeerOf;
 
-/// Decision: an unknown client is an error. With a substitute address, one client could exhaust the rate limits of all,
-/// and the network rules of organizations would judge the wrong address.
+/// Decision: a request without a client IP address is an error. With a substitute such as 127.0.0.1, one
+/// client could exhaust the rate limits of all, and the IP rules of organizations would check the wrong
+/// value.
 pub(crate) const MISSING_PEER: &str = "The application passes no client address to Janua; in axum, serve it with \
     into_make_service_with_connect_info::<SocketAddr>()";
 

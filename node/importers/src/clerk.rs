@@ -1,6 +1,8 @@
 //! Clerk: the CSV file of its dashboard.
 //!
-//! Invariant: a row without a secret proves no lack of factors, because the file does not show text messages.
+//! Invariant: a row without `totp_secret` never states that the user has no second factor, because the file
+//! omits factors by SMS. Otherwise importing it could lift the suspension of a user whose SMS factor was
+//! lost, and the password alone would sign in.
 
 use serde_json::Value;
 

@@ -3,7 +3,8 @@
 //! Decision: no CSV library reads these files. Firebase quotes a name only if it has a comma, and escapes no quote. It
 //! quotes neither picture URLs nor the JSON of custom attributes. A user can therefore add cells, or hide some in quotes.
 //!
-//! Invariant: quotes never decide where a row ends.
+//! Invariant: the end of a row is found without regard to quotes. Otherwise a user with one `"` in their name
+//! would swallow the rows of the users after them.
 
 use std::fs::File;
 use std::io::{self, BufReader, Seek};

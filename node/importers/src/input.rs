@@ -1,6 +1,7 @@
 //! Reading of export files as streams: gzip, JSON and CSV.
 //!
-//! Invariant: no error quotes the content of a file, which has hashes and secrets.
+//! Invariant: no error quotes the content of a file. It has password hashes and TOTP secrets, which would
+//! then appear in terminals and CI logs.
 
 use std::fmt;
 use std::fs::File;

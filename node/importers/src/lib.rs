@@ -3,7 +3,8 @@
 //! This crate neither prints nor calls the network. `janua users import` supplies an [`api::Api`], and sends the results
 //! to a node.
 //!
-//! Invariant: users wrote the values of an export, so a row can harm only itself. No value makes a file fail.
+//! Invariant: a bad value fails only its own row, never the file. Users wrote these values, so one of them
+//! could otherwise block the whole migration with a crafted name.
 
 pub mod api;
 pub mod auth0;

@@ -1,6 +1,7 @@
 //! The rows in the plain format of `pg_dump`, from `COPY` and `INSERT` statements.
 //!
-//! Decision: SQL parsers hold a whole statement in memory, and one `INSERT` may have all users.
+//! Decision: this module reads the rows as a stream, without an SQL parser. Those hold a whole statement in
+//! memory, and one `INSERT` may contain all users.
 
 use std::collections::BTreeSet;
 use std::io::BufRead;

@@ -73,8 +73,9 @@ impl ProfileField {
 
 /// A line of `POST /users/import`. The node validates its values.
 ///
-/// Invariant: a list is present only if the export shows all of it, or for the entries of a new account. With
-/// `--overwrite`, the node ends whatever a list lacks.
+/// Invariant: a list is set only if the export shows all of it, or for the entries of a new account. With
+/// `--overwrite`, the node removes whatever a list lacks, so a partial list would delete the user's other
+/// passkeys or linked accounts.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ImportLine {

@@ -72,8 +72,8 @@ impl Client {
 
     /// Prepares a call whose path has an id in place of each `{}`.
     ///
-    /// Invariant: an id from a visitor reaches no other endpoint. Each of its bytes is encoded, and the router compares
-    /// fixed segments before it decodes them. So even `me` stays an id.
+    /// Invariant: an id cannot select another endpoint, even if a visitor sends `../api-keys` or `me`. Each
+    /// of its bytes is percent-encoded, and the router compares fixed segments before it decodes them.
     pub fn at(&self, method: Method, template: &str, ids: &[&str]) -> Call {
         let encode = |id: &&str| id.bytes().map(percent_encode_byte).collect::<String>();
         let mut ids = ids.iter().map(encode);

@@ -107,8 +107,9 @@ impl Layers {
 
     /// Adds one value in text form.
     ///
-    /// Invariant: an empty variable or flag lifts no restriction, because an unset variable of a shell or of Compose
-    /// arrives as one. In a file, an empty text is deliberate.
+    /// Invariant: an empty variable or flag is an error for a key that restricts access. An unset variable in
+    /// a shell or in Compose arrives as empty text, and would silently lift the restriction. In a file, an
+    /// empty text is deliberate.
     pub fn add_text(&mut self, key: &str, value: &str, source: Source) {
         if value.is_empty() && restricts_access(key) {
             let message = "is empty, which would admit more people; give a value, or omit the key";

@@ -284,7 +284,8 @@ impl Config {
 
     /// Returns the default public URL with the port of the listener.
     ///
-    /// Decision: a node with `cluster.join` or `cluster.secret` has none, because all nodes need the same issuer.
+    /// Decision: a node with `cluster.join` or `cluster.secret` gets no such default. Nodes on different
+    /// ports would otherwise have different issuers in their tokens.
     fn url_of_port(&self) -> Option<WebUrl> {
         let port = self.http.listen.port();
         let is_alone = self.cluster.join.is_empty() && self.cluster.secret.is_none();

@@ -93,8 +93,9 @@ impl Document {
 
     /// Refuses each field and setting that has nothing after its colon.
     ///
-    /// Invariant: only a written `null` selects a default. A template without its variable leaves `registration:`, and a
-    /// comment around the last group leaves `allow:`. The defaults of both admit everybody.
+    /// Invariant: only an explicit `null` selects a default, because a blank is usually an accident. A
+    /// template with a missing variable leaves `registration:`, and commenting out the last group leaves
+    /// `allow:`. The defaults of both would admit everybody.
     fn refuse_blanks(&self, blanks: &[Vec<String>]) -> Result<(), Vec<Fault>> {
         let rule = "is blank; write a value, or null for the default";
         let refused = blanks.iter().filter(|steps| !may_be_blank(steps));
@@ -172,7 +173,8 @@ impl Document {
 
     /// Replaces the values of references in the message about a field by the references as written.
     ///
-    /// Invariant: a fault shows no value of a reference, because a secret may stand in any field by mistake.
+    /// Invariant: an error shows the reference instead of its value, in every field. Otherwise a secret that
+    /// was put into the wrong field by mistake would be printed to the log.
     fn without_values(&self, path: &str, message: &str) -> String {
         let field = follow(&self.written, path).0;
         let mut found = Vec::new();
@@ -308,7 +310,8 @@ pub fn references(document: &Value) -> Vec<(Vec<String>, Reference<'_>)> {
 
 /// True for a field of a resource that stores any JSON.
 ///
-/// Invariant: it has no references, so that a tenant cannot store one that reads the operator's variables.
+/// Invariant: references are not resolved in such a field. Otherwise a tenant could store JSON that looks
+/// like a reference, and applying its export would send it the operator's environment variables.
 fn is_free_json(parents: &[String], key: &str) -> bool {
     match parents {
         [_, _] => key == "jwks",

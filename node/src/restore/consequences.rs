@@ -2,7 +2,8 @@
 
 /// Every kind of credential and change whose earlier state returns.
 ///
-/// Invariant: a new kind of credential is listed here, unless a restore ends it like sessions and single-use tokens.
+/// Invariant: every new kind of credential must be added here, unless a restore ends it, like sessions and
+/// single-use tokens. Operators revoke by this list, so a missing kind would become valid again unnoticed.
 pub const RETURNING: [&str; 12] = [
     "the operator token, if it was reset",
     "API keys and access keys that were revoked or rotated",

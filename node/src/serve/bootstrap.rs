@@ -1,14 +1,14 @@
 //! `bootstrap.configuration`: the document that a node applies at each start.
 //!
-//! Decision: the node calls the endpoints that `janua apply` calls. Rules, events and forwarding to the leader are
-//! therefore the same.
+//! Decision: the node calls the same endpoints as `janua apply`. A separate path would have to repeat their
+//! rules, events and forwarding to the leader, and the same file could then give different results.
 //!
 //! Invariant: a node serves no client until it has applied a file for its tenant once. Otherwise a typo beside
 //! `registration: closed` would leave the default, and strangers could register.
 //!
-//! Decision: at later starts, a fault of the file only keeps the node unready. The tenant has the rules of the last good
-//! file, and the node still counts for the quorum. A conflict with stored state is only a warning. It can arise without
-//! a change of the file, and would then affect all nodes at their restart.
+//! Decision: at later starts, a fault of the file only keeps the node unready, so it still counts for the
+//! quorum. The tenant keeps the rules of the last good file. A conflict with stored state is only a warning,
+//! because it can arise without a change of the file, and would then make every node unready at its restart.
 
 use std::fs;
 use std::net::Ipv4Addr;
@@ -35,7 +35,8 @@ use crate::error::{Error, failed};
 
 /// File in the data directory with the name of the tenant to which this node has applied a document.
 ///
-/// Decision: the node cannot ask the tenant instead, because a file that cannot be read names no tenant.
+/// Decision: the node records this locally, instead of checking whether the tenant has a document. If the
+/// configuration file cannot be parsed, the node does not know which tenant to check.
 const APPLIED_ONCE: &str = "configuration-applied";
 
 /// Maximum time for which clients wait for a later document. One tenant without a quorum must not keep out the others.
@@ -189,8 +190,8 @@ async fn apply(file: &Path, mount: &Mount) -> Result<Vec<String>, Vec<Fault>> {
 
 /// Returns true if this node has created the tenant.
 ///
-/// Invariant: nobody can register in it until its document applies. Other nodes serve it at once, and it remains if the
-/// document is refused.
+/// Invariant: the tenant is created with `registration: closed`. Other nodes serve it at once, and it remains
+/// if the document is refused, so strangers could otherwise register under the default settings.
 async fn create_if_missing(
     mount: &Mount,
     tenant: &TenantId,

@@ -3,7 +3,8 @@
 //! Invariant: the token is valid only at that port, and only until the node stops. No proxy leads there, so a copy of
 //! the directory gives no access from another machine.
 //!
-//! Decision: it is no Unix socket. Their paths end at about 100 bytes, and many volumes and copying tools reject them.
+//! Decision: this uses a TCP port instead of a Unix socket in the data directory. The path of a socket is
+//! limited to about 100 bytes, and many volumes and copying tools reject sockets.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write};

@@ -201,7 +201,8 @@ impl ClusterPort {
 
     /// Joins the cluster. Returns `None` if the node may create one, and none exists.
     ///
-    /// Invariant: the identity file is written only after the cluster key.
+    /// Invariant: the cluster key is written before the identity file. A node with an identity does not join
+    /// again, so a crash between the two writes would otherwise leave a member without the key.
     async fn join(
         &self,
         config: &Config,

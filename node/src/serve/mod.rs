@@ -132,8 +132,9 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
 
 /// Selects AWS-LC as the default of `rustls` and `jsonwebtoken`, unless the application has selected one.
 ///
-/// Decision: this is the only thing that the library installs in the process. Janua enables AWS-LC in both crates. If the
-/// application enables a second provider, they would panic at their first use, also in its own code.
+/// Decision: these defaults are the only process-wide state that the library sets. Janua enables AWS-LC in
+/// both crates. If the application enables a second provider and no default is set, both crates panic at
+/// their first use, also in the application's own code.
 fn install_crypto_providers() {
     rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
     jsonwebtoken::crypto::aws_lc::DEFAULT_PROVIDER.install_default().ok();
@@ -333,7 +334,8 @@ impl Storage {
 
 /// Waits until a single node has agreed with itself, so that the newest rules apply to its first request.
 ///
-/// Decision: a failure does not end the start, because the keys of a new cluster would be lost.
+/// Decision: a failure only logs a warning. A new cluster shows its first keys once, after this step, so
+/// ending the start here would lose them.
 async fn agree_on_version(membership: &Membership, runtime: &Runtime, is_new: bool) {
     let agreement = async {
         membership.wait_for_target_version().await;

@@ -1,7 +1,8 @@
 //! The internal endpoints that check and end a session.
 //!
-//! Decision: a check is a call of an endpoint, which no socket reaches. It therefore takes the path of every other read:
-//! the leader's lease, a confirmed replica, or one hop to the leader. It needs no consistency rules of its own.
+//! Decision: a check calls an internal endpoint, which no socket reaches, instead of reading the local state.
+//! That state may lag and still contain a revoked session. The endpoint has the guarantees of every other
+//! read: the leader's lease, a confirmed replica, or one hop to the leader.
 
 use std::sync::Arc;
 
@@ -31,7 +32,8 @@ pub(super) const END_PATH: &str = "/session-end";
 
 /// A valid session.
 ///
-/// Invariant: nodes of two releases exchange this reply, so released fields keep their names.
+/// Invariant: a released field keeps its name. During a rolling upgrade, nodes of two releases exchange this
+/// reply, and a renamed field would make their session checks fail.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CheckReply {
     pub id: String,

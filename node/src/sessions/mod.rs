@@ -90,8 +90,9 @@ pub(crate) struct Options {
     cookie_prefix: String,
     trusted_proxies: Vec<IpNet>,
     allows_restricted: bool,
-    /// Decision: the application has no client of its own, because its visitors use the cookie of the hosted pages.
-    /// Each access token was therefore issued to another program, and needs an option.
+    /// Decision: access tokens are accepted only if an option names their client. The application's own
+    /// visitors use the cookie of the hosted pages, so every token was issued to another program, which could
+    /// otherwise act as its users here.
     accepted: AcceptedClients,
 }
 

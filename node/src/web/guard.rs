@@ -377,8 +377,9 @@ impl Rules {
         }
     }
 
-    /// Decision: a key in an organization is limited to its permissions, so a route that names none is closed to it.
-    /// No key has the groups of its user, because a member of staff may also have keys for scripts.
+    /// Decision: an organization's access key passes only a route that names a permission. Otherwise a key
+    /// with a single permission could call every route that only requires a login. No key has the groups of
+    /// its user, or the script of a staff member could open the routes for staff.
     fn judge_key(&self, key: &AccessKey) -> Result<(), Denial> {
         let is_allowed_personal_key = self.allows_access_keys && key.organization_id.is_none();
         if !self.groups.is_empty() || (self.permissions.is_empty() && !is_allowed_personal_key) {

@@ -1,8 +1,10 @@
 //! Readers for the APIs of Clerk, WorkOS and Auth0.
 //!
-//! Invariant: a list is complete, or the import fails. A missing entry would end a membership or suspend a user.
+//! Invariant: the import fails if a list cannot be read completely. A missing entry looks like a removal at
+//! the source, so a lost page would end memberships or suspend users.
 //!
-//! Invariant: no error quotes a response, which could repeat the key.
+//! Invariant: no error quotes the body of a response. The source may repeat the API key there, which would
+//! then appear in terminals and CI logs.
 
 pub mod auth0;
 pub mod clerk;

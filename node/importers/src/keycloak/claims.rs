@@ -1,6 +1,7 @@
 //! The claims and audiences of a client, from its own mappers and those of its scopes.
 //!
-//! Invariant: every expression in the result compiles. A claim that does not fit is left out, and has a note.
+//! Invariant: every expression in the result compiles. A claim that cannot be translated is left out with a
+//! note, because one invalid expression would make `janua apply` reject the whole document.
 
 use janua_actors::tokens::custom_claims::{MAX_CLAIMS, TokenKind, is_name};
 use janua_expressions::Expression;

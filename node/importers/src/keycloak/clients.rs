@@ -1,6 +1,7 @@
 //! A client of Keycloak as an entry of the section `clients`.
 //!
-//! Invariant: a client with an access rule that Janua cannot translate admits no user.
+//! Invariant: a client with an access rule that Janua cannot translate admits no user. Dropping the rule
+//! would silently open a restricted application to everybody in the realm.
 
 use janua_openid_state::ClientId;
 use janua_openid_state::scopes::{EMAIL, GROUPS, OFFLINE_ACCESS, ORGANIZATION};

@@ -1,6 +1,7 @@
 //! Authentication flows. A binding selects a flow, and its steps decide the translation.
 //!
-//! Invariant: a step that Janua does not know may deny a user, so it closes whatever its flow protects.
+//! Invariant: if a flow has a step that Janua does not know, whatever the flow protects is imported as
+//! closed. The step may be a custom access check, and ignoring it would admit the users that Keycloak denied.
 
 use std::collections::BTreeSet;
 

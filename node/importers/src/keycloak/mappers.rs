@@ -326,7 +326,9 @@ fn list(expression: String) -> Part {
 
 /// Translates the mapper of organizations.
 ///
-/// Invariant: any user can create an organization with a familiar slug, but only the backend sets an `externalId`.
+/// Invariant: the claim is set only for an organization with an `externalId`, which only the backend can
+/// assign. Otherwise any user could create an organization with a familiar slug, and an application would
+/// trust it as one from the realm.
 fn organization(config: &Value) -> Part {
     let value = if config["multivalued"] == "false" {
         "organization.slug"

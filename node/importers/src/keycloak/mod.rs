@@ -262,7 +262,9 @@ impl Keycloak {
 
     /// Makes Keycloak's username the username of the account, or its missing email address.
     ///
-    /// Invariant: users choose their usernames, so one never takes the name with which another user signs in.
+    /// Invariant: a username never becomes a login name that belongs to another user. Users choose their
+    /// usernames, and could otherwise take a colleague's email address or a second spelling of their name in
+    /// the import.
     fn assign_username(&self, user: &mut ExportedUser) {
         let Some(name) = user.username.clone() else { return };
         if !name.contains('@') {

@@ -1,6 +1,8 @@
 //! The field `saml` of a client, and the key with which the realm signs assertions.
 //!
-//! Invariant: a NameID comes from nothing that users can change in Janua. Their attributes are in `appMetadata`.
+//! Invariant: a NameID never comes from a value that users can edit in Janua, so imported attributes are read
+//! from `appMetadata`. Applications identify accounts by the NameID, and a user could otherwise sign in as
+//! somebody else.
 
 use janua_actors::tokens::custom_claims::MAX_CLAIMS;
 use janua_base::secret::SecretHash;

@@ -52,8 +52,9 @@ fn has_lost_limit(realm: &Realm, scope: &str) -> bool {
 
 /// The standard scopes that a client must not receive. `claims` are its translated ones.
 ///
-/// Invariant: any user can add a scope to a request. Janua's own claims `groups`, `roles` and `permissions` would then
-/// pass for the realm's, so their scopes are denied unless the client replaces them in every token.
+/// Invariant: the scopes of Janua's own `groups`, `roles` and `permissions` claims are denied, unless the
+/// client replaces those claims in every token. Otherwise a user could add such a scope to a request, and the
+/// application would mistake Janua's values for those of the realm.
 pub fn denied(client: &Value, realm: &Realm, claims: &Value) -> Vec<&'static str> {
     let assigned = assigned(client, &realm.fields);
     let replaces = |name: &str, scope: &str| {

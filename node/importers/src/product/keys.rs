@@ -1,7 +1,8 @@
 //! The keys that the roles of a source have in Janua.
 //!
-//! Invariant: two roles never share a key, and the order of a list decides nothing. A key that is invalid or disputed gets
-//! a suffix from the id of its role.
+//! Invariant: two roles never share a key, or the members of one would gain the permissions of the other. A
+//! key that is invalid or taken gets a suffix from the role's id. A counter would depend on the order of the
+//! list, so a repeated import could swap the keys.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -271,7 +271,8 @@ impl Membership {
 }
 
 impl Organization {
-    /// Invariant: no value that a customer chooses fails the line. It may close the organization, or end a domain.
+    /// Invariant: a value that a customer has chosen never fails the line, because all members would then
+    /// lose their organization. At worst, the organization is imported as closed, or without a domain.
     fn line(&self, domains: &Domains, has_owner: bool, is_closed: bool) -> ExportedLine {
         let mut line = json!({ "type": "organization", "formerId": self.id });
         let mut problems = Vec::new();

@@ -1,6 +1,8 @@
 //! The lines of permissions and roles, and the differences between a role in the source and in Janua.
 //!
-//! Invariant: a permission of the source opens no endpoint of Janua, unless the reader names its equivalents.
+//! Invariant: an imported permission whose name would open an endpoint of Janua gets the prefix `app:`,
+//! unless the reader maps it on purpose. Otherwise a permission of the product that happens to have such a
+//! name would let its holders call that endpoint.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,8 @@
 //! The user of a command that opens a data directory.
 //!
-//! Decision: root, for example with `sudo`, continues as the owner of the directory. The storage opens files by path,
-//! and the owner can replace each of them by a link to a file of root. The service can also open all new files this way.
+//! Decision: a command that runs as root, for example with `sudo`, switches to the owner of the directory.
+//! Otherwise that owner could replace a file with a symbolic link, and make root overwrite any other file.
+//! New files would also belong to root, and the service could not open them.
 
 use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind};

@@ -3,7 +3,8 @@
 //! A command declares a struct with only the fields that it reads. A field that the API can omit, or that the oldest
 //! supported node lacks, is an `Option` or has a default. States are text, because a newer node may have further ones.
 //!
-//! Invariant: a field that only adds to the output never hides a one-time secret. Beside a secret, it is optional.
+//! Invariant: in a reply with a one-time secret, every field that is only displayed is optional. Otherwise a
+//! missing field would fail the parsing, and the secret would be lost although the node has created it.
 
 use std::ops::Deref;
 

@@ -63,8 +63,9 @@ fn check_backup_directory(config: &Config) -> Option<String> {
 
 /// Checks the syntax, references and field names of the tenant's file. Only a node can check its values.
 ///
-/// Decision: its faults are warnings. systemd runs this check before each start, and an unready node still counts for the
-/// quorum. The check may also lack the variables of the service.
+/// Decision: faults of this file are only warnings. systemd runs this check before each start, so an error
+/// would keep the node down, and could cost the cluster its quorum. The check may also lack the environment
+/// variables of the service.
 fn check_document(config: &Config) -> Vec<String> {
     let Some(file) = &config.bootstrap.configuration else { return Vec::new() };
     let faults = Document::read(file).and_then(|document| document.check_form()).err();

@@ -33,7 +33,9 @@ pub struct Export {
 pub fn run(command: &Export) -> Result<(), Failure> {
     let node = command.remote.node_with_token_or_key(command.tenant.clone())?;
     let document: Value = block_on(node.data_with_retries(|| node.request(Method::GET, PATH)))?;
-    // Invariant: no stored value makes `janua apply` send a file or a variable of the operator to a tenant.
+    // Invariant: an export never contains a reference to a file or a variable. Otherwise a tenant could store
+    // a value that looks like one, and the next `janua apply` would send the operator's secret to that
+    // tenant.
     if let Some((steps, _)) = references(&document).first() {
         let path = printable(&steps.join("."));
         return Err(failed(format!("{path} would read a file or a variable; change it first")));

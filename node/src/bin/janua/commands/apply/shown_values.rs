@@ -1,6 +1,7 @@
 //! The values of a document that a plan may print.
 //!
-//! Invariant: they include no secret, and no content of a file. A secret may stand in any field by mistake.
+//! Invariant: a plan prints no secret, and no content of a file, because plans end up in CI logs. Hiding only
+//! the secret fields is not enough, since a secret may be put into any field by mistake.
 
 use janua::document::{Document, Reference, pointer_to, references, sections};
 use janua_api::configuration::SETTINGS;

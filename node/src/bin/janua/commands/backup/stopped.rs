@@ -1,7 +1,7 @@
 //! `janua backup --data-dir`: the backup of a stopped node, from its files.
 //!
-//! Decision: root does not continue as the owner of the directory. It writes nothing there, and that user may not be
-//! able to write the backup.
+//! Decision: unlike other commands, this one does not switch from root to the owner of the data directory. It
+//! writes nothing there, and that user may lack the permission to write the backup file.
 
 use std::path::Path;
 

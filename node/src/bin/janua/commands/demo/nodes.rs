@@ -1,8 +1,9 @@
 //! Node processes of the demo. Only the user can read their configuration files, so that secrets do
 //! not appear in process lists.
 //!
-//! Invariant: dropping `Nodes` ends all node processes and removes their directory. Each node also
-//! exits when its standard input closes, even if the demo was killed with signal 9.
+//! Invariant: dropping `Nodes` ends all node processes and removes their directory. Each node also exits when
+//! its standard input closes. Otherwise a demo that is killed with signal 9 would leave nodes behind that
+//! keep their ports.
 
 use std::fs::File;
 use std::io::{self, Write};

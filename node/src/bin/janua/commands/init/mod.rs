@@ -103,7 +103,8 @@ pub fn run(command: &Init) -> Result<(), Failure> {
         print(&command.report(&file, &config, &origin, is_example))
     };
     if let Err(failure) = finish() {
-        // Invariant: no cluster begins with a recovery key that was not printed.
+        // Invariant: a failure, even of the printing, undoes the setup. Otherwise the cluster would encrypt
+        // its backups with a recovery key that nobody has seen.
         let directory = &config.node.data_dir;
         drop(as_owner(directory, || Ok(permission::discard(directory)?)));
         drop(config.storage.key_file.as_ref().map(fs::remove_file));

@@ -62,7 +62,8 @@ impl StoreLocation {
 pub fn prepare(config: &Config) -> Result<bool, Failure> {
     let data_dir = &config.node.data_dir;
     let directory = config.backup.directory.as_deref();
-    // Invariant: root writes nothing below a directory of another user, who could place a link there.
+    // Invariant: root writes nothing below a directory of another user. That user could place a symbolic link
+    // there, and make root hand over any other path to the node's user.
     if let Some(directory) = directory
         && let Some(user) = next_user(data_dir)?
         && next_user(directory)?.is_none()

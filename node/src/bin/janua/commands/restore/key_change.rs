@@ -1,7 +1,8 @@
 //! Another key for the records of a backup: a new one, or that of the tenant which they replace.
 //!
-//! Invariant: [`KeyChange::convert`] has a case for each restored record with an encrypted value. Single-use tokens,
-//! messages and signing keys are not restored.
+//! Invariant: [`KeyChange::convert`] needs a case for each restored record with an encrypted value. Other
+//! records are copied unchanged, so a forgotten one could no longer be decrypted. Single-use tokens, messages
+//! and signing keys are not restored.
 
 use std::collections::BTreeMap;
 

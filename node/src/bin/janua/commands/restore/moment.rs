@@ -1,6 +1,8 @@
 //! The backup and the increments of a store that reach a moment.
 //!
-//! Invariant: names only choose the files. Each file is verified against its name and its predecessor.
+//! Invariant: file names are not trusted. Each file's authenticated content is checked against its name and
+//! its predecessor. Otherwise somebody with access to the store could rename files to skip an increment, such
+//! as one with a revocation.
 
 use std::path::{Path, PathBuf};
 

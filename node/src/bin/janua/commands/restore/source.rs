@@ -131,7 +131,8 @@ fn missing(store: &BackupStore, wanted: &str) -> String {
 
 /// Returns the backup with a name, or all for `latest`, sorted by number. There is at least one.
 ///
-/// Invariant: only the authenticated content tells the number of a backup. A name can only cause a failure.
+/// Invariant: backups are ordered by the number in their authenticated content, not by their file names.
+/// Otherwise somebody with access to the store could rename an old backup to make it `latest`.
 async fn select(
     store: &BackupStore,
     wanted: &str,

@@ -1,6 +1,8 @@
 //! `janua tenant restore`: sends one tenant from a backup to a running cluster.
 //!
-//! Invariant: the whole backup is verified before the cluster receives anything, and its recovery key stays here.
+//! Invariant: the whole backup is verified before the cluster receives anything, so a damaged or edited file
+//! replaces no data. It is decrypted here, because the recovery key opens every backup and must not reach a
+//! node.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};

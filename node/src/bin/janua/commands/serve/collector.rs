@@ -1,6 +1,7 @@
 //! Export of spans to an OpenTelemetry collector, by OTLP over HTTP.
 //!
-//! Invariant: no request waits for the collector. A separate thread sends the spans, and a full queue drops them.
+//! Invariant: no request waits for the collector, so a slow or unreachable one cannot delay logins. A
+//! separate thread sends the spans, and they are dropped when its queue is full.
 
 use std::env;
 use std::time::Duration;

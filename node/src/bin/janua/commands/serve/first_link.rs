@@ -20,8 +20,9 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// Prints a link if there is no operator account. The attempts end when the returned task is dropped.
 ///
-/// Decision: only a development server prints it at a later start. The output of other servers is collected, and more
-/// people can read it than may administer the cluster.
+/// Decision: after the first start, the link is printed only if the public URL is on loopback. The link
+/// creates an operator, and the output of other servers goes to logs that more people can read than may
+/// administer the cluster.
 pub async fn offer(
     config: &Config,
     runtime: Runtime,

@@ -1,7 +1,8 @@
 //! Recovery of a stopped node: it becomes a new cluster of one node.
 //!
-//! Decision: like a backup, the remaining node may lack writes that its peers acknowledged. So
-//! sessions end, keys change and audit chains start a new epoch, as after a restore.
+//! Decision: a recovery ends sessions, changes keys and starts a new epoch of the audit chains, like a
+//! restore. The remaining node may lack writes that its peers acknowledged, such as a logout, and a revoked
+//! session would otherwise be valid again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

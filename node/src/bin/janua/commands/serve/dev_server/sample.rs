@@ -53,7 +53,8 @@ const AVATARS: [(usize, &[u8]); 6] = [
 
 /// Permissions of the sample application, each with its name, its description and its lowest system role.
 ///
-/// Invariant: these and `ROLES` equal `sdk/typescript/examples/b2b/janua.yaml`. The example's journey compares them.
+/// Keep these and `ROLES` equal to `sdk/typescript/examples/b2b/janua.yaml`, so that the example works with
+/// the sample data. Its test compares them.
 const PERMISSIONS: [(&str, &str, &str, &str); 3] = [
     ("projects:view", "View projects", "See all projects", "viewer"),
     ("projects:create", "Create projects", "Start and lead a project", "member"),

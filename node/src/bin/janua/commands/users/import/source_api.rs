@@ -1,6 +1,8 @@
 //! The client for the API of a source.
 //!
-//! Invariant: the key goes only to the origin of `--api`, in `GET` requests, and appears in no output.
+//! Invariant: the source's API key is sent only to the origin of `--api`, only in `GET` requests, and is
+//! never printed. A response therefore cannot direct the key to another server, and the import cannot change
+//! anything at the source.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

@@ -47,7 +47,8 @@ pub enum Target {
 
 /// Digests of the addresses, usernames, ids and identities of earlier users.
 ///
-/// Decision: the command finds conflicts between its files itself. A dry run stores nothing, so the node cannot.
+/// Decision: the command detects duplicates within its own files. A dry run stores nothing, so the node would
+/// miss two users with the same email address in different requests, and only the real import would fail.
 #[derive(Default)]
 struct Claims(HashSet<SecretHash>);
 
