@@ -34,7 +34,8 @@ class Throttle {
 /**
  * Cache of the public keys of a tenant.
  *
- * Invariant: a token waits only for a running load, never for the next permitted one.
+ * Invariant: a token with an unknown key id waits only for a load that is already running, never for the throttle to
+ * allow the next one. Otherwise each forged token could hold a request open for seconds.
  */
 export class KeyCache {
   readonly #request: () => Promise<Jwk[]>;

@@ -29,7 +29,8 @@ export async function startLogin(returnTo: string): Promise<{ login: PendingLogi
 /**
  * Returns the login that a URL with `janua_organization` requests. It returns to that URL without the parameter.
  *
- * Invariant: anybody can write the parameter, so it only starts a login. It never changes the present session.
+ * Invariant: the parameter only starts a login, and never changes the present session. Otherwise a link on any site
+ * could switch the user to an attacker's organization.
  */
 export function arrivalOf(url: string): { returnTo: string; organization: string } | undefined {
   const page = new URL(url);

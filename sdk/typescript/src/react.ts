@@ -215,7 +215,8 @@ const NOT_LOADED = {};
 /**
  * Loads the value of a key, and again for each version.
  *
- * Invariant: it never returns the value of another key, such as the previous user. That of an earlier version stays.
+ * Invariant: it never returns the value of another key. Otherwise a component would show the previous user's data until
+ * the new load has finished. The value of an earlier version of the same key stays visible.
  */
 function useLoaded<T>(key: string | undefined, version: unknown, load: (signal: AbortSignal) => Promise<T>): Loaded<T> {
   const [loaded, setLoaded] = useState<Loaded<T> & { key?: string }>(NOT_LOADED);

@@ -22,8 +22,9 @@ interface Server {
 /**
  * The session of the user who is signed in.
  *
- * Invariant: the storage may return another user's session for each call. Calls therefore share nothing but the request
- * for the same refresh token, and each one reads and writes the storage itself.
+ * Invariant: each call reads and writes the storage itself, and calls share only the request for the same refresh
+ * token. On a server, the storage may return another user's session for each call, so a session that was kept here
+ * could reach the wrong user.
  */
 export class CurrentSession {
   readonly #storage: SessionStorage;

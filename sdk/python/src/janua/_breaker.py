@@ -16,7 +16,8 @@ SLOW_FAILURE = 1.5
 class Breaker:
     """State of a server that may hang. While the breaker is open, only probes are sent.
 
-    Invariant: a probe pauses only its own group, so the slow request of one visitor rejects no other visitor.
+    Invariant: each group, such as a session, has its own probe and waits only for that. With one probe for all, a
+    single visitor's slow request would make the requests of everybody else fail.
     """
 
     def __init__(self) -> None:

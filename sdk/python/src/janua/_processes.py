@@ -21,7 +21,8 @@ class PerProcess(Generic[T]):
 
     def __init__(self, create: Callable[[], T]) -> None:
         self._create = create
-        # Decision: inherited values are kept. Closing them could disturb the process that uses them.
+        # Decision: a forked process keeps the values that it has inherited, but does not use them. Closing them could
+        # break connections that the parent still uses.
         self._values: dict[int, T] = {}
 
     def get(self) -> T:

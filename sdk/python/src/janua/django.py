@@ -130,8 +130,8 @@ def _keep_private(response: HttpResponse, visitor: Visitor) -> HttpResponse:
 def _exclude_visitors_from_page_cache() -> None:
     """Keeps Django from storing a page that was rendered for a user or an access key, or after a rejection.
 
-    Decision: it wraps a method of Django, once. `cache_page` stores a page before an outer decorator or a middleware
-    can set a header, and has no hook.
+    Decision: this patches a method of Django, once. `cache_page` has no hook, and stores a page before a middleware can
+    mark it as private. It would otherwise serve one user's page to other visitors.
     """
     store = UpdateCacheMiddleware.process_response
 

@@ -54,7 +54,8 @@ class JanuaMiddleware:
 class _Responder:
     """The sender of the application's response to one request.
 
-    Invariant: it sends no success after a guard that has rejected the request, or that has not run.
+    Invariant: it sends no success if a guard has rejected the request or has not run. Otherwise a forgotten `await`, or
+    an `except` that catches the rejection, would leave the route open.
     """
 
     visitor: Visitor
@@ -120,14 +121,16 @@ def _reject_misuse() -> NoReturn:
 class _Guard(params.Depends):
     """A dependency that raises unless it is inside `Depends`.
 
-    Decision: FastAPI ignores a plain function as a default or annotation, but runs a `Depends`. The call takes no
-    positional argument, so the use as a decorator raises at once.
+    Decision: a guard is itself a `Depends`, so that misuse fails. As a default or annotation, FastAPI would ignore a
+    plain function and leave the route open. The call takes no positional argument, so using it as a decorator raises at
+    once.
     """
 
     def __init__(self, required: Requirement) -> None:
         super().__init__(_reject_misuse)
         self._required = required
-        # Invariant: a guard that a request creates must run. FastAPI does not call one that a dependency returns.
+        # Invariant: a guard that is created during a request must run, or the request fails. FastAPI does not call a
+        # guard that a dependency returns, so the route would be open to everybody.
         self._unawaited = unawaited_checks.get({})
         self._unawaited[self] = _MISPLACED_GUARD
 
@@ -141,7 +144,8 @@ class _Guard(params.Depends):
         assert sender
         return sender
 
-    # Invariant: no two guards are equal. FastAPI runs only one of several equal dependencies.
+    # Invariant: no two guards are equal. FastAPI runs only one of several equal dependencies, so a route with two
+    # guards would check the permissions of only one.
     __eq__ = object.__eq__
     __hash__ = object.__hash__
 

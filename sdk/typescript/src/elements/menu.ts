@@ -1,8 +1,8 @@
 /**
  * The parts of the elements.
  *
- * Invariant: no text is parsed as HTML, and no attribute contains a style or a script. Names are therefore only text,
- * and a content security policy needs no exception.
+ * Invariant: no text is parsed as HTML, so the name of a user or an organization cannot inject a script. No attribute
+ * contains a style or a script, so the elements work under a strict content security policy.
  */
 
 /** Outlines of 24 by 24 units, from Lucide (ISC licence, copyright Lucide Contributors and Cole Bemis). */

@@ -212,7 +212,10 @@ export class JanuaAuth {
     return `${this.#settings.origin}${this.#settings.basePath}/callback`;
   }
 
-  /** Invariant: a page view costs one call. The elements would otherwise use up the rate limit of the session. */
+  /**
+   * Invariant: one session check returns all the user's data for the elements. They request it on every page view, so
+   * separate calls would use up the rate limit of the session.
+   */
   async #session(request: RequestHead, options?: AuthenticateOptions): Promise<Response> {
     const authentication = await this.#authenticate(request, { ...options, withOverview: true });
     const { visit, error } = authentication;

@@ -23,8 +23,8 @@ const states = ((globalThis as Record<symbol, Map<string, State>>)[Symbol.for('j
  * Circuit breaker for the calls of visitors. A timeout opens it, unless Janua has responded to another call meanwhile.
  * Any response of Janua closes it.
  *
- * Decision: an open breaker still sends the calls, and only limits the wait for them. The first request after an outage
- * then succeeds, and the slow call of one visitor rejects no other visitor.
+ * Decision: an open breaker still sends each call, and only shortens the wait for it. If it rejected calls, the first
+ * requests after an outage would fail, and one visitor's slow call could lock out the others.
  */
 export class Breaker {
   readonly #state: State;

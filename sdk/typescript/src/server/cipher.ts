@@ -55,7 +55,8 @@ export class Cipher {
 /**
  * Returns JSON, which is deflated if it is long.
  *
- * Invariant: the length reveals no refresh token (CRIME). Its cookie contains no text that somebody else chooses.
+ * Invariant: the cookie with the refresh token contains no text that somebody else chooses. Otherwise an attacker could
+ * guess the token piece by piece from the compressed length (CRIME).
  */
 async function serialize(value: object): Promise<BufferSource> {
   const json = encoder.encode(JSON.stringify(value));

@@ -30,7 +30,8 @@ export class Cookies {
     this.#attributes = `Path=/; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`;
     const context = `janua cookie 2 ${origin}${basePath} ${cookieName}`;
     this.#cipher = new Cipher(secrets, context);
-    // Invariant: with another key, Janua checks the session again. That key may be of another tenant.
+    // Invariant: the cached rights can be decrypted only with the same API key, so a new key forces a new check. It may
+    // belong to another tenant, where the old sessions must not count.
     this.#rightsCipher = new Cipher(secrets, `${context} ${client.tenantId} ${apiKey}`);
     for (const pair of header?.split(';') ?? []) {
       // Only spaces are removed: other white space before `__Host-` evades the browser's rule for that prefix.

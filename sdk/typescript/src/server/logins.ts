@@ -2,7 +2,10 @@
 import { isPending, LOGIN_LIFETIME, type PendingLogin, unknownLogin } from '../login.js';
 import type { Cookies } from './cookies.js';
 
-/** Decision: the names are fixed. Parallel requests do not see each other's cookies, so they could not count them. */
+/**
+ * Decision: pending logins use three fixed cookie names. Parallel requests do not see each other's cookies, so with a
+ * new name for each login, the cookies could grow beyond the server's limit for headers.
+ */
 const NAMES = ['login-0', 'login-1', 'login-2'];
 
 /** Stores a login in a free cookie, or in place of the oldest login. */

@@ -1,8 +1,9 @@
 /**
  * The cookies of a session.
  *
- * Invariant: a late response undoes nothing. Each name contains its session, and the newest login counts. Only login,
- * switch and logout write the choice. Rights count only for the choice and the credentials that they name.
+ * Invariant: a slow response cannot undo a later login or switch. Each cookie name contains its session, and the newest
+ * login counts. Only login, switch and logout write the chosen organization, and cached rights count only for that
+ * choice and their credentials. Otherwise a request in another tab could restore the previous user or organization.
  */
 import { decodeBase64, encodeBase64 } from '../base64.js';
 import { type Cookies, RIGHTS } from './cookies.js';

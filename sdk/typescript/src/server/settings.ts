@@ -78,7 +78,8 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
   if (secrets.length === 0 || secrets.some((secret) => secret.length < 32)) {
     throw new TypeError('cookieSecret needs at least 32 characters. Create it with: openssl rand -base64 32');
   }
-  // Decision: the origin is a setting. The header `Host` comes from the visitor, and a proxy hides the scheme.
+  // Decision: the origin is a setting, and is not taken from the request. A visitor can forge `Host` and so change the
+  // redirect URLs, and a proxy hides the scheme.
   const appUrl = required('appUrl', 'JANUA_APP_URL');
   if (!/^https?:\/\/[^/?#]+\/?$/.test(appUrl)) {
     throw new TypeError('appUrl must be an origin such as https://app.example.com. A path belongs in basePath');

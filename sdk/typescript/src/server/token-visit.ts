@@ -12,7 +12,8 @@ const JWT = /^[\w-]+\.[\w-]+\.[\w-]+$/;
 /**
  * The session of an access token in `Authorization`.
  *
- * Decision: only Janua judges the token. A signature would show neither a logout nor a removal.
+ * Decision: the token is sent to Janua instead of being verified locally. Its signature stays valid after a logout or a
+ * removal from the organization.
  */
 export class TokenVisit extends Visit {
   readonly #token: string;

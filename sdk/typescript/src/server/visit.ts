@@ -122,8 +122,9 @@ export abstract class Visit {
   }
 
   /**
-   * Decision: during an outage, rights last as long as their token. At another IP address, an organization's rule may
-   * deny them, so they last only for `checkInterval` after their check.
+   * Decision: during an outage, the cached rights stay valid until their token expires, so users stay signed in. From
+   * another IP address they last only for `checkInterval` after their check, because an organization's IP rule may deny
+   * that address.
    */
   #survivesOutage({ ipAddress, checkedAt, expiresAt }: Rights): boolean {
     const isRecent = isWithin(checkedAt, this.sessions.checkInterval);

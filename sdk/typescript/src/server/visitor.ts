@@ -90,7 +90,8 @@ export class Visitor {
   /**
    * The permissions in the organization of the session or access key.
    *
-   * Invariant: a session has none unless `claims.org` exists. The application selects its data by that claim.
+   * Invariant: a session without `claims.org` has no permissions. The application filters its data by that claim, and
+   * would otherwise pass the guard and run its query with `undefined`.
    * @internal
    */
   get permissions(): string[] {
@@ -303,7 +304,8 @@ export class Visitor {
 
   async #guardKey(requirement: Requirement): Promise<Denial | undefined> {
     const { permissions, group, feature } = requirement;
-    // Decision: a key in an organization is limited to its permissions, so a route that names none is closed to it.
+    // Decision: an organization's key passes only a route that names a permission. Otherwise a key with a single
+    // permission could call every route that only requires a login.
     const needsNoPermission = this.#settings.allowAccessKeys && !this.accessKey?.organizationId;
     if (group || (permissions.length === 0 && !needsNoPermission)) return lacksRight('This route needs a login.');
     const missing = await this.#findMissing(requirement);

@@ -92,8 +92,8 @@ class AsyncVisitor:
 
         Raises `ValueError` for an empty argument, and `JanuaError` if that request fails.
 
-        Invariant: without `organization_id`, it is true only if the visitor has an organization. The application
-        selects its data by that.
+        Invariant: without `organization_id`, the result is false if the visitor has no organization. The application
+        filters its data by that organization, and would otherwise run its query with `None`.
         """
         require_text("permission", permission)
         if resource_id is None and organization_or(organization_id, self._organization_id) == self._organization_id:
@@ -190,7 +190,8 @@ class AsyncVisitor:
     def _rejection_in_place_of(self, status: int) -> Reply | None:
         """Returns the response of a guard if the application has answered with a success, a redirect or 500.
 
-        Invariant: a route stays closed even if an `except` for other errors has caught the rejection.
+        Invariant: the guard's rejection replaces such a response. Otherwise a broad `except` in the handler could catch
+        the rejection, and send the protected page anyway.
         """
         return self._rejection if status < 400 or status == 500 else None
 
@@ -252,7 +253,8 @@ class AsyncVisitor:
             return failure(request, self.error)
         if self.access_key is None:
             return reject(request, 401, "invalid_token", "The access key is invalid.")
-        # Decision: a key in an organization is limited to its permissions, so a route that names none is closed.
+        # Decision: an organization's key passes only a route that names a permission. Otherwise a key with a single
+        # permission could call every route that only requires a login.
         is_unlimited = self._settings.allow_access_keys and not self.access_key.organization_id
         if required.group or not (required.permissions or is_unlimited):
             return reject(request, 403, "insufficient_permissions", "This route needs a login.")
@@ -351,7 +353,8 @@ class AsyncVisitor:
                 raise
             if error.code in RULES:
                 return self._to_login(page="continue", organization=organization) or failure(self._request, error)
-        # Decision: after the loss of the chosen organization, the user chooses again, even if only one remains.
+        # Decision: after losing the chosen organization, the user chooses again, even if only one remains. Otherwise
+        # they could enter data for one customer into another without noticing.
         if any(one.id != organization for one in found):
             return self._to_login(page="continue", prompt="select_organization")
         return None

@@ -61,7 +61,8 @@ class Renewal:
 class AsyncWebSessions:
     """Start, renewal and end of sessions.
 
-    Invariant: the cookies or the token are enough to serve a session. The state of this object only saves requests.
+    Invariant: this object only caches, and the cookies or the token are enough to serve a session. The next request may
+    reach another process, or arrive after a restart.
     """
 
     def __init__(self, settings: Settings) -> None:
@@ -209,7 +210,8 @@ class AsyncWebSessions:
         Shortly after another early check, and after a failure, the rights stay. But if no check has named `group` yet,
         there is no result to keep: the check always runs, and its failure raises `JanuaError`.
 
-        Invariant: it rotates no token, because a guard may run where the response can no longer set a cookie.
+        Invariant: this never rotates the refresh token. A guard may run when the response can no longer set a cookie,
+        and the browser would then keep a token that has been replaced.
         """
         rights = session.rights
         assert rights
@@ -326,10 +328,10 @@ class AsyncWebSessions:
         return self._breaker.is_open or not isinstance(error.__cause__, httpx.PoolTimeout)
 
     def _survives_outage(self, rights: Rights, address: str | None) -> bool:
-        """Decision: rights last as long as their token.
+        """Decision: during an outage, the cached rights stay valid until their token expires, so users stay signed in.
 
-        At another IP address, an organization's rule may deny them, so they last only for `check_interval` after their
-        check.
+        From another IP address they last only for `check_interval` after their check, because an organization's IP rule
+        may deny that address.
         """
         now = time.time()
         is_recent = now - rights.checked_at < self._settings.check_interval

@@ -42,10 +42,11 @@ class Throttle:
 class Keys:
     """Public keys of a tenant.
 
-    Invariant: a token waits only for a running load, never for the next permitted one.
+    Invariant: a token with an unknown key id waits only for a load that is already running, never for the throttle to
+    allow the next one. Otherwise forged tokens could occupy all workers for seconds.
 
-    Decision: callers share only times. They may run in different threads and event loops, and a loop can stop while
-    its load is running.
+    Decision: callers share only timestamps, not a task or a future. They may run in different threads and event loops,
+    and would wait forever for a load whose loop has stopped.
     """
 
     def __init__(self, transport: Transport, path: str = "/.well-known/jwks.json") -> None:

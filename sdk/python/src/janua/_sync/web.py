@@ -71,7 +71,8 @@ class WebAuth:
         - Janua's rejection of a switch, such as 403 `mfa_required`
         - 503 `service_unavailable` if Janua is unavailable, or rejects the application's key
         """
-        # Invariant: anybody can write the parameter, so it only starts a login. It never changes the present session.
+        # Invariant: the parameter only starts a login, and never changes the present session. Otherwise a link on any
+        # site could switch the user to an attacker's organization.
         if request.method == "GET" and request.may_start_login and (organization := request.parameter(ARRIVAL)):
             query = urlencode({"returnTo": request.without(ARRIVAL).target, "organization": organization})
             return redirect(f"{self._settings.origin}{self._settings.base_path}/login?{query}")
@@ -101,7 +102,8 @@ class WebAuth:
 
     def _authenticate(self, request: RequestHead, *, overview: bool) -> Visitor:
         sessions, address = self._sessions, request.ip_address
-        # Invariant: beside a bearer token, no cookie is read or written. An invalid token never falls back to one.
+        # Invariant: with a bearer token, no cookie is read or written. Otherwise a request with an invalid token could
+        # act as the user of the browser.
         cookies = self._cookies_of(request) if request.bearer is None else SessionCookies(self._settings, "")
         try:
             if key := request.access_key:
@@ -110,7 +112,8 @@ class WebAuth:
             if request.bearer is not None:
                 session = sessions.verify_access_token(request.bearer, address, overview=overview)
                 return Visitor(sessions, request, cookies, session)
-            # Invariant: a change that another origin requests has no user, also on a route without a guard.
+            # Invariant: a cross-origin request that changes something is anonymous, even on a route without a guard.
+            # Otherwise a handler that only reads `visitor.user` would be open to CSRF.
             if reject_cross_origin(request, self._settings.origin):
                 return Visitor(sessions, request, cookies)
             return Visitor(sessions, request, cookies, self._renew(request, cookies, overview=overview))
@@ -209,7 +212,8 @@ class WebAuth:
         if stored is None or session is None:
             return reject_anonymous(request)
         switched = self._sessions.switch(session, organization_id, request.ip_address)
-        # Invariant: a switch never sets all three cookies. Its late response would otherwise undo a logout.
+        # Invariant: after a refresh, the switch does not store the rights. A response that set choice, credentials and
+        # rights together could arrive after a logout, and sign the browser in again.
         if switched.credentials != stored.credentials:
             switched = CookieSession(switched.choice.switch_to(organization_id), switched.credentials)
         cookies.update(switched)

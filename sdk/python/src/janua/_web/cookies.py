@@ -86,7 +86,8 @@ class Cookies:
     def set(self, name: str, value: Model, max_age: int) -> None:
         """Compresses and encrypts a value.
 
-        Invariant: no secret is compressed twice beside different texts of a visitor, so the length reveals none.
+        Invariant: no secret is compressed repeatedly beside text that a visitor can vary. Otherwise an attacker could
+        guess the secret piece by piece from the length of the cookie (CRIME).
         """
         salt = os.urandom(SALT_BYTES)
         cipher = self._cipher(self._settings.secrets[0], salt, name)
@@ -116,6 +117,7 @@ class Cookies:
         settings = self._settings
         info = f"janua python cookie 2 {settings.origin}{settings.base_path} {self._prefix}{name}"
         if name == RIGHTS:
-            # Invariant: with another key, Janua checks the session again. That key may be of another tenant.
+            # Invariant: the cached rights can be decrypted only with the same API key, so a new key forces a new check.
+            # It may belong to another tenant, where the old sessions must not count.
             info += f" {settings.tenant_id} {settings.api_key}"
         return AESGCM(HKDF(SHA256(), 32, salt, info.encode()).derive(secret.encode()))

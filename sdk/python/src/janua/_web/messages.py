@@ -118,7 +118,8 @@ class Reply:
 class RejectionError(Exception):
     """A guard has rejected the request. The middleware sends the response, so let the exception pass.
 
-    Decision: it is no `JanuaError`, because applications catch those around their calls to Janua.
+    Decision: this is not a `JanuaError`. Applications catch those around their calls to Janua, and would swallow the
+    rejection and continue in the handler.
     """
 
     def __init__(self, reply: Reply) -> None:

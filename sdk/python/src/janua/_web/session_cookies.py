@@ -33,8 +33,9 @@ MAX_HEADER_BYTES = 3600
 class SessionCookies:
     """The login state of a browser, and its changes for one response.
 
-    Invariant: a late response undoes nothing. Each name contains its session, and the newest login counts. Only login,
-    switch and logout write the choice. Rights count only for the choice that they name.
+    Invariant: a slow response cannot undo a later login or switch. Each cookie name contains its session, and the
+    newest login counts. Only login, switch and logout write the chosen organization, and cached rights count only for
+    that choice. Otherwise a request in another tab could restore the previous user or organization.
     """
 
     def __init__(self, settings: Settings, header: str) -> None:

@@ -65,7 +65,8 @@ class Settings:
         self.secrets = _list(_required(options, "cookie_secret", "JANUA_COOKIE_SECRET"))
         if any(len(secret) < 32 for secret in self.secrets):
             raise ValueError("cookie_secret needs at least 32 characters. Create it with: openssl rand -base64 32")
-        # Decision: the origin is a setting. The header `Host` comes from the visitor, and a proxy hides the scheme.
+        # Decision: the origin is a setting, and is not taken from the request. A visitor can forge `Host` and so change
+        # the redirect URLs, and a proxy hides the scheme.
         app_url = _required(options, "app_url", "JANUA_APP_URL")
         if not re.fullmatch(r"https?://[^/?#]+/?", app_url):
             raise ValueError("app_url must be an origin such as https://app.example.com. A path belongs in base_path")
