@@ -39,9 +39,9 @@ use crate::remote::{Options, Remote, Target};
 #[command(name = "janua", version, propagate_version = true, max_term_width = 100)]
 #[command(after_help = "`janua serve --dev` starts the development server with sample data.\n\
     `janua init DOMAIN` prepares a node for production.\n\
-    Without a file, `janua serve` starts a node on 127.0.0.1:3000 with its data in ./data.\n\
+    Without a configuration file, `janua serve` starts a node on 127.0.0.1:3000 with its data in ./data.\n\
     Exit codes: 0 success, 1 failure, 2 invalid command line or configuration, 3 cluster not healthy, \
-    130 second signal.")]
+    130 stopped by a second signal.")]
 pub struct Cli {
     /// The subcommand.
     #[command(subcommand)]
@@ -53,11 +53,11 @@ pub struct Cli {
 pub enum Command {
     /// Write the configuration and the key file of a production node
     Init(Init),
-    /// Start a node and serve until SIGTERM or SIGINT; a second signal ends it at once
+    /// Start a node; SIGTERM or Ctrl-C stops it gracefully, and a second signal stops it immediately
     Serve(Serve),
-    /// Run a local demo cluster with simulated users, and kill nodes by key press
+    /// Run a local demo cluster with simulated users, and kill nodes to watch it recover
     Demo(Demo),
-    /// Write a backup of a cluster to a file or its store, encrypted to the recovery key
+    /// Back up the cluster to a file, a directory or a bucket; only the recovery key decrypts the backup
     Backup(Backup),
     /// Create the data directory of a new cluster from a backup
     Restore(Restore),
@@ -78,7 +78,7 @@ pub enum Command {
     /// Manage the applications (OAuth clients) of a tenant
     #[command(visible_alias = "application")]
     Client(CommandGroup<ClientCommand, Target>),
-    /// Manage the issuers whose workloads authenticate as clients
+    /// Let workloads, such as Kubernetes pods and CI jobs, authenticate without a client secret
     TrustedIssuer(CommandGroup<TrustedIssuerCommand, Target>),
     /// Manage and import the users of a tenant
     Users(CommandGroup<UsersCommand, Target>),
@@ -94,16 +94,16 @@ pub enum Command {
     AccessKey(CommandGroup<AccessKeyCommand, Target>),
     /// Connect LDAP directories, such as Active Directory
     Ldap(CommandGroup<LdapCommand, Target>),
-    /// Manage the hooks that decide about registrations and logins
+    /// Manage the hooks that let your backend allow or deny registrations and logins
     Hook(CommandGroup<HookCommand, Target>),
     /// Create and list the webhooks of a tenant
     Webhook(CommandGroup<WebhookCommand, Target>),
-    /// List and renew automatic certificates
+    /// List and renew automatic TLS certificates
     Certificate(CommandGroup<CertificateCommand, Options>),
-    /// Manage the operator token
+    /// Replace a lost or leaked operator token
     #[command(subcommand)]
     OperatorToken(OperatorTokenCommand),
-    /// Verify audit chains
+    /// Check an export of the audit log for tampering
     #[command(subcommand)]
     Audit(AuditCommand),
     /// Check the configuration without starting a node
@@ -125,7 +125,7 @@ pub enum Command {
     },
     /// Print the completion script of a shell
     Completions {
-        /// The shell to print it for
+        /// The shell that you use
         shell: Shell,
     },
 }
@@ -145,7 +145,7 @@ pub struct Serve {
     /// Sources of the configuration.
     #[command(flatten)]
     pub settings: Settings,
-    /// Start the development server: sample data in ./data-dev, a link that opens the console signed in, no rate limits
+    /// Start the development server: sample data in ./data-dev, a link that signs you in to the console, no rate limits
     #[arg(long, conflicts_with = "replace")]
     pub dev: bool,
     /// Create the development server without sample data
@@ -157,7 +157,7 @@ pub struct Serve {
     /// Append generated keys and setup links to this file (mode 0600) instead of printing them
     #[arg(long, value_name = "FILE")]
     pub secrets_file: Option<PathBuf>,
-    /// Replace the node of the same name, whose data is permanently lost
+    /// Take the place of the cluster's node with the same name, after that node has lost its data
     #[arg(long)]
     pub replace: bool,
     /// Exit when standard input closes, because the parent process has ended then
@@ -168,7 +168,7 @@ pub struct Serve {
 /// `janua config …`
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
-    /// Check file, environment and flags, and list every invalid key
+    /// Check the configuration file, environment variables and flags, and list every invalid setting
     #[command(after_help = "With --json, it prints valid, file, problems, warnings and settings.")]
     Check(LocalOptions),
 }
@@ -212,7 +212,7 @@ pub struct Settings {
     /// Log format: text or json [log.format; default: text]
     #[arg(long, value_name = "FORMAT")]
     log_format: Option<String>,
-    /// Any other key, such as --set limits.api=0; can be repeated
+    /// Any other setting, such as --set limits.api=0; can be repeated
     #[arg(long, value_name = "SECTION.KEY=VALUE", value_parser = key_and_value)]
     set: Vec<(String, String)>,
 }

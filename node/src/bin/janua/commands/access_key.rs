@@ -60,11 +60,11 @@ pub enum AccessKeyCommand {
         /// owner, admin, member, viewer or the id of a custom role
         #[arg(long)]
         role: String,
-        /// Such as 2030-01-01T00:00:00Z; by default after the tenant's accessKeys.maxTtl
+        /// Expiry time, such as 2030-01-01T00:00:00Z; by default, the key lasts for the tenant's accessKeys.maxTtl
         #[arg(long, value_name = "TIME")]
         expires_at: Option<String>,
     },
-    /// Replace the secret of an access key; the former one ends at once
+    /// Replace the secret of an access key; the old secret stops working immediately
     Rotate {
         /// The key's id, as in `janua access-key list`
         id: AccessKeyId,

@@ -17,7 +17,7 @@ const PATH: &str = "/admin/administrators";
 /// `janua admin …`
 #[derive(Debug, Subcommand)]
 pub enum AdminCommand {
-    /// Print a link that sets up the console account of an address, or replaces its login methods
+    /// Print a link with which an administrator sets up a console account, or regains access by replacing its login methods
     Link(Link),
 }
 
@@ -29,7 +29,7 @@ pub struct Link {
     /// A role to grant [default: admin with --tenant, else operator for a new account]
     #[arg(long, value_parser = ["operator", "admin", "support", "viewer"])]
     role: Option<String>,
-    /// Slug or id of the tenant of every role but operator [default: default]
+    /// Slug or id of the tenant to which the role applies; operator applies to all tenants [default: default]
     #[arg(long, value_parser = tenant_name)]
     tenant: Option<TenantId>,
     #[command(flatten)]

@@ -33,7 +33,7 @@ The --allow flags together replace the list of those who may use the client.
 Examples:
   janua client update grafana --allow-group engineering --allow-user ada@example.com
   janua client update grafana access.mfa=required 'defaultScopes=[\"groups\"]'
-  janua client update grafana access.allow=null     # admit every user
+  janua client update grafana access.allow=null     # allow every user
   janua client update grafana --claims claims.json";
 
 const COLUMNS: &[Column<Client>] = &[
@@ -127,7 +127,7 @@ pub enum ClientCommand {
         #[command(flatten)]
         changes: ClientChanges,
     },
-    /// Show whether a client admits a user, and why
+    /// Show whether a user may sign in to a client, and why
     #[command(after_help = "Example:\n  janua client check grafana ada@example.com")]
     Check {
         /// The client's id or clientId
@@ -159,7 +159,7 @@ pub enum ClientCommand {
         #[arg(value_parser = client_id)]
         id: String,
     },
-    /// Delete a client, and end all its tokens
+    /// Delete a client, and revoke all its tokens
     Delete {
         /// The client's id or clientId
         #[arg(value_parser = client_id)]
@@ -180,32 +180,32 @@ pub struct NewClient {
     #[arg(long, value_name = "ORIGIN", conflicts_with_all = ["auth_method", "grant_types"])]
     #[serde(skip)]
     sdk: Option<String>,
-    /// The path at which that application receives codes [default: /auth/callback]
+    /// The path of that application's callback URL [default: /auth/callback]
     #[arg(long, value_name = "PATH", requires = "sdk")]
     #[serde(skip)]
     callback_path: Option<String>,
-    /// An address that receives codes; can be repeated
+    /// A URL to return to after a login; can be repeated
     #[arg(long = "redirect-uri", value_name = "URI")]
     redirect_uris: Vec<String>,
-    /// An origin at which every URL receives codes; an open redirect there can leak them. Can be repeated
+    /// Allow every URL at this origin as a redirect URI; an open redirect there can leak authorization codes. Can be repeated
     #[arg(long = "redirect-origin", value_name = "ORIGIN")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     redirect_origins: Vec<String>,
-    /// An address to return to after a logout; can be repeated
+    /// A URL to return to after a logout; can be repeated
     #[arg(long = "post-logout-redirect-uri", value_name = "URI")]
     post_logout_redirect_uris: Vec<String>,
-    /// The address that receives logout tokens
+    /// The URL that receives logout tokens
     #[arg(long, value_name = "URI")]
     backchannel_logout_uri: Option<String>,
     /// Protect the application at this origin through its reverse proxy
     #[arg(long, value_name = "ORIGIN", value_parser = forward_auth)]
     forward_auth: Option<Value>,
-    /// Authentication of the client; `none` is a public client
+    /// How the client authenticates; use `none` for a public client
     #[arg(long, value_name = "METHOD", default_value = "client_secret_basic")]
     #[arg(default_value_if("forward_auth", ArgPredicate::IsPresent, "none"))]
     #[arg(value_parser = ["client_secret_basic", "client_secret_post", "private_key_jwt", "federated_jwt", "none"])]
     auth_method: String,
-    /// The address of the client's keys, for private_key_jwt
+    /// The URL of the client's public keys, for private_key_jwt
     #[arg(long, value_name = "URI")]
     jwks_uri: Option<String>,
     /// A trusted issuer and the subject of a workload, for federated_jwt; can be repeated
@@ -221,13 +221,13 @@ pub struct NewClient {
     /// A permitted token exchange between two resource servers; can be repeated
     #[arg(long = "exchange", value_name = "FROM,TO=SCOPE,…", value_parser = exchange)]
     exchanges: Vec<Value>,
-    /// Admit only the members of this organization
+    /// Allow only the members of this organization to sign in
     #[arg(long = "organization", value_name = "ID")]
     organization_id: Option<String>,
     /// Lifetime of access tokens and ID tokens [default: that of the tenant]
     #[arg(long, value_name = "SECONDS")]
     access_ttl: Option<u32>,
-    /// Ask for no consent, because the application is your own
+    /// Skip the consent page, because the application is your own
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     first_party: bool,
@@ -248,16 +248,16 @@ impl NewClient {
 /// The body of `PATCH /clients/{id}`.
 #[derive(Debug, Args)]
 pub struct ClientChanges {
-    /// A field of `get` and its new value: JSON, or else text
+    /// A field that `get` shows, and its new value as JSON or text
     #[arg(value_name = "KEY=VALUE", value_parser = Change::parse)]
     fields: Vec<Change>,
-    /// Admit the members of the group with this name or id; can be repeated
+    /// Allow the members of the group with this name or id; can be repeated
     #[arg(long, value_name = "GROUP")]
     allow_group: Vec<String>,
-    /// Admit the user with this email address, username or id; can be repeated
+    /// Allow the user with this email address, username or id; can be repeated
     #[arg(long, value_name = "USER")]
     allow_user: Vec<String>,
-    /// Admit the members of the organization with this slug or id; can be repeated
+    /// Allow the members of the organization with this slug or id; can be repeated
     #[arg(long, value_name = "ORGANIZATION")]
     allow_organization: Vec<String>,
     /// Add a URI at the origin of one of the client's redirectPatterns; can be repeated

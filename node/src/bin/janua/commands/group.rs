@@ -79,7 +79,7 @@ pub enum GroupCommand {
         /// The id in another system
         #[arg(long, value_name = "ID")]
         external_id: Option<String>,
-        /// Give its members the group with this name or id; can be repeated
+        /// Also make its members part of the group with this name or id; can be repeated
         #[arg(long, value_name = "GROUP")]
         member_of: Vec<String>,
     },
@@ -104,14 +104,14 @@ pub enum GroupCommand {
     Update {
         /// The group's name or id
         group: String,
-        /// A field of `get` and its new value: JSON, or else text
+        /// A field that `get` shows, and its new value as JSON or text
         #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required_unless_present = "member_of")]
         changes: Vec<Change>,
         /// Replace the groups that its members inherit; can be repeated. `memberOf=[]` removes all
         #[arg(long, value_name = "GROUP")]
         member_of: Vec<String>,
     },
-    /// Delete a group, and end the access that it grants
+    /// Delete a group, and revoke the access that it grants
     Delete {
         /// The group's name or id
         group: String,

@@ -62,14 +62,14 @@ pub enum HookCommand {
         /// Time to wait for the response [default: 2000]
         #[arg(long, value_name = "MILLISECONDS")]
         timeout_ms: Option<u32>,
-        /// The decision without a valid response [default: deny]
+        /// The decision to apply if the hook fails or times out [default: deny]
         #[arg(long, value_parser = ["deny", "allow"])]
         on_failure: Option<String>,
         /// Call the hook only for tests
         #[arg(long)]
         disabled: bool,
     },
-    /// Call a hook about test@example.com; fails without a valid response
+    /// Send a hook a test call for test@example.com; fails unless the response is valid
     Test {
         /// The moment at which the hook runs
         #[arg(value_parser = POINTS)]

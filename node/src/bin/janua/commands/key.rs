@@ -125,7 +125,7 @@ fn describe_privileged_scopes() -> String {
     let scopes: Vec<_> = Permission::privileged().map(Permission::as_str).collect();
     let lines: Vec<_> = scopes.chunks(4).map(|line| line.join(", ")).collect();
     format!(
-        "Privileged scopes can lead to the login of a user:\n  {},\n  and each wildcard over one of them, such as *",
+        "A key with one of these privileged scopes can be used to sign in as your users:\n  {},\n  and any wildcard that includes one of them, such as *",
         lines.join(",\n  ")
     )
 }
@@ -134,7 +134,7 @@ fn describe_created(key: &NewKey, target: &Target) -> String {
     let advice = if key.kind == "secret" && key.scopes.is_empty() {
         "The key has no permissions. For one that has, add --scope, such as --scope users:read.\n"
     } else if key.privileged {
-        "The key is privileged: its scopes can lead to the login of a user.\n"
+        "The key is privileged: it can be used to sign in as your users.\n"
     } else {
         ""
     };

@@ -90,7 +90,7 @@ struct Step {
 /// `janua ldap …`
 #[derive(Debug, Subcommand)]
 pub enum LdapCommand {
-    /// Connect a directory, and start its first run
+    /// Connect a directory, and start its first sync
     #[command(
         after_help = "Example:\n  janua ldap create Corp --preset activeDirectory --server ldaps://dc1.corp.example \\\n    --bind-dn janua@corp.example --bind-password-file password.txt --users DC=corp,DC=example"
     )]
@@ -106,11 +106,11 @@ pub enum LdapCommand {
     Update {
         #[command(flatten)]
         selected: Selected,
-        /// A field of `get` and its new value: JSON, @FILE, or else text
+        /// A field that `get` shows, and its new value as JSON, @FILE or text
         #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
         changes: Vec<Change>,
     },
-    /// Try the steps of a login; fails if one of them does
+    /// Test each step of a login as a directory user; fails if any step fails
     Test {
         #[command(flatten)]
         selected: Selected,
@@ -127,11 +127,11 @@ pub enum LdapCommand {
         /// Count the changes, and make none
         #[arg(long)]
         dry_run: bool,
-        /// Apply the removals of this held run
+        /// Confirm the removals of a run that was held because it would remove many users or memberships
         #[arg(long, value_name = "RUN", conflicts_with = "dry_run")]
         confirm: Option<String>,
     },
-    /// List the last runs
+    /// List the most recent sync runs
     Runs(Selected),
     /// Delete a connection; its accounts remain, but nobody can sign in to them
     Delete(Selected),
@@ -167,7 +167,7 @@ pub struct NewConnection {
     /// The base DN of groups
     #[arg(long, value_name = "DN")]
     groups: Option<String>,
-    /// Further fields, such as caCertificate=@ca.pem or enabled=false
+    /// Other fields, such as caCertificate=@ca.pem or enabled=false
     #[arg(value_name = "KEY=VALUE", value_parser = Change::parse)]
     fields: Vec<Change>,
 }

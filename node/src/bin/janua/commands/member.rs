@@ -47,7 +47,7 @@ pub enum MemberCommand {
         /// owner, admin, member, viewer, the key of a tenant role or the id of a custom role
         #[arg(long, default_value = "member")]
         role: String,
-        /// The page of your application at which the new member arrives
+        /// The page of your application to open after the invitation is accepted
         #[arg(long, value_name = "URL")]
         redirect_url: Option<String>,
     },

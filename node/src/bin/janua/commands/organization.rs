@@ -66,7 +66,7 @@ pub enum OrganizationCommand {
     Update {
         /// The organization's slug or id
         organization: String,
-        /// A field of `get` and its new value: JSON, or else text
+        /// A field that `get` shows, and its new value as JSON or text
         #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
         changes: Vec<Change>,
     },

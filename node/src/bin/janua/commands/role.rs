@@ -55,7 +55,7 @@ pub enum RoleCommand {
         /// The role's key
         #[arg(value_parser = parse_key)]
         role: String,
-        /// A field and its new value: JSON, or else text
+        /// A field, and its new value as JSON or text
         #[arg(value_name = "KEY=VALUE", value_parser = Change::parse, required = true)]
         changes: Vec<Change>,
     },

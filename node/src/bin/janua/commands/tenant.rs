@@ -48,7 +48,7 @@ const COLUMNS: &[Column<Tenant>] = &[
 ];
 
 const SET_EXAMPLES: &str = "\
-A value is JSON, or else text. `null` restores the default, and @FILE reads text from a file.
+A value is read as JSON if possible, otherwise as text. `null` restores the default, and @FILE reads text from a file.
 A duration may have a unit, such as 5min, 12h or 30d.
 `janua tenant get` lists the keys. An unknown key is an error, and nothing changes.
 
@@ -126,7 +126,7 @@ pub enum TenantCommand {
     /// Create a tenant and print its first keys, which are shown only once
     #[command(after_help = "Example:\n  janua tenant create acme --name 'Acme Corporation'")]
     Create {
-        /// The tenant's name in commands and addresses: lower-case letters, digits and dashes
+        /// The tenant's name in commands and URLs: lower-case letters, digits and dashes
         slug: String,
         /// Display name [default: the slug]
         #[arg(long)]
@@ -172,7 +172,7 @@ pub enum TenantCommand {
         #[arg(long)]
         force: bool,
     },
-    /// Release a former host, which then belongs to no tenant; delete its DNS record first
+    /// Give up a domain that the tenant used before; delete its DNS record first
     #[command(after_help = "Example:\n  janua tenant release-host acme id.acme.com")]
     ReleaseHost {
         #[command(flatten)]
@@ -186,7 +186,7 @@ pub enum TenantCommand {
     /// End the suspension of a tenant, or cancel its deletion
     #[command(after_help = "Example:\n  janua tenant reactivate acme")]
     Reactivate(Named),
-    /// Suspend a tenant, and erase it after tenancy.keep_deleted
+    /// Suspend a tenant now, and erase it after the time set in tenancy.keep_deleted
     #[command(after_help = "Example:\n  janua tenant delete acme")]
     Delete {
         /// Erase it at once; only a backup can bring it back
@@ -195,10 +195,10 @@ pub enum TenantCommand {
         #[command(flatten)]
         named: Named,
     },
-    /// Move a tenant to another shard while it serves, and wait for the end
+    /// Move a tenant to another shard while it stays online, and wait until the move finishes
     #[command(after_help = "Example:\n  janua tenant move acme --shard 3")]
     Move {
-        /// The target; the present shard cancels a move
+        /// The shard to move to; name the current shard to cancel a move
         #[arg(long, value_name = "NUMBER")]
         shard: u16,
         /// Return at once; the move continues in the background
@@ -207,13 +207,13 @@ pub enum TenantCommand {
         #[command(flatten)]
         named: Named,
     },
-    /// Restore one tenant from a backup, while the others serve
+    /// Restore one tenant from a backup, while the other tenants stay online
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore(RestoreTenant),
     /// Let a restored copy call its webhooks, hooks, mail server and directories
     #[command(after_help = "Example:\n  janua tenant resume staging")]
     Resume(Named),
-    /// End all sessions, OAuth tokens, single-use tokens and signing keys of a tenant
+    /// Sign out all users of a tenant: revoke its sessions, OAuth tokens, single-use tokens and signing keys
     #[command(after_help = "Example:\n  janua tenant sign-out acme")]
     SignOut(Named),
 }

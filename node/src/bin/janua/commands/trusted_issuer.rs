@@ -49,7 +49,7 @@ pub enum TrustedIssuerCommand {
         #[command(flatten)]
         options: IssuerOptions,
     },
-    /// Delete an issuer, and end the tokens of its clients
+    /// Delete an issuer, and revoke the tokens of its clients
     Delete {
         /// The issuer's id
         id: TrustedIssuerId,
@@ -65,13 +65,13 @@ pub struct IssuerOptions {
     /// The URL of the public keys
     #[arg(long, value_name = "URI", group = "keys")]
     jwks_uri: Option<String>,
-    /// Find the keys by the discovery document, the default of a new issuer
+    /// Find the keys through the issuer's discovery document; the default for a new issuer
     #[arg(long, group = "keys")]
     discovery: bool,
     /// Maximum lifetime of its tokens; 3600 for a new issuer
     #[arg(long, value_name = "SECONDS")]
     max_ttl: Option<u32>,
-    /// With false, reject its workloads and end their tokens
+    /// Set to false to reject its workloads and revoke their tokens
     #[arg(long, value_name = "BOOL")]
     enabled: Option<bool>,
 }

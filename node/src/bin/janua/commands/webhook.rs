@@ -47,7 +47,7 @@ pub enum WebhookCommand {
         #[arg(long, value_name = "TEXT")]
         description: Option<String>,
     },
-    /// List the webhooks with their status and the number of events before their first attempt
+    /// List the webhooks with their status and the number of events waiting for a first delivery attempt
     #[command(after_help = "Example:\n  janua webhook list --tenant acme")]
     List,
 }

@@ -26,7 +26,7 @@ use crate::reply::{self, Envelope, Reply};
 const HELP: &str = "\
 With --url, set JANUA_OPERATOR_TOKEN or JANUA_SECRET_KEY. With the operator token, a missing tenant is created.
 In the file, {env: NAME} is an environment variable, and {file: PATH} the text of a file, or an image.
-Exit codes: 0 success, 1 every failure, 2 a dry run with changes.
+Exit codes: 0 success, 1 any failure, 2 a dry run found changes.
 
 Example:
   janua apply -f acme.yaml --dry-run";
@@ -35,19 +35,19 @@ Example:
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub struct Apply {
-    /// The document, in YAML or JSON
+    /// The configuration file, in YAML or JSON
     #[arg(short, long)]
     file: PathBuf,
     /// Print the plan, and change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Delete the resources that the same source has applied and now omits
+    /// Delete the resources that you applied earlier from the same source and have since removed from the file
     #[arg(long)]
     allow_delete: bool,
     /// Also restore resources that somebody has disabled or revoked
     #[arg(long)]
     force: bool,
-    /// Fail unless the plan has this `etag` of a dry run
+    /// Apply only if the plan is unchanged since the dry run that printed this `etag`
     #[arg(long, value_name = "ETAG")]
     if_match: Option<String>,
     /// The tenant's slug or id, for a file without `tenant` [default: that of the secret key, or `default`]

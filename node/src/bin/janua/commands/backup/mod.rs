@@ -30,21 +30,23 @@ const ONE_BACKUP: &str = "this backup. Store it apart from the file";
 
 /// `janua backup`
 #[derive(Debug, Args)]
-#[command(after_help = "With --data-dir, it also reads a stopped node, and changes nothing there.")]
+#[command(
+    after_help = "To back up a stopped node, pass its --data-dir. The command changes nothing in it."
+)]
 pub struct Backup {
-    /// The file to write, which must not exist; `-` is standard output, and all else then goes to standard error
+    /// The file to write, which must not exist yet; `-` writes to standard output, and messages to standard error
     #[arg(required_unless_present = "scheduled")]
     file: Option<PathBuf>,
-    /// Write the backup to the directory or bucket of [backup] now, and read it back
+    /// Write the backup to the directory or bucket configured in [backup] now, and verify it
     #[arg(long, conflicts_with_all = ["file", "tenant"])]
     scheduled: bool,
     /// The recovery key that the backup is encrypted to.
     #[command(flatten)]
     key: KeySource,
-    /// Switch to another recovery key, which is generated and printed unless one is given
+    /// Use a new recovery key from now on; it is generated and printed unless you supply one
     #[arg(long)]
     new_recovery_key: bool,
-    /// Back up only this tenant, under a new recovery key that is printed; the file can be handed to its customer
+    /// Back up only this tenant, and print a separate recovery key for the file, so that you can give both to the customer
     #[arg(long, value_parser = tenant_name, conflicts_with = "new_recovery_key")]
     tenant: Option<TenantId>,
     /// The node to contact.
@@ -74,7 +76,7 @@ impl Backup {
 /// Source of a recovery key: a file, or the variable JANUA_RECOVERY_KEY.
 #[derive(Debug, Args)]
 pub struct KeySource {
-    /// A file with the recovery key, jrk_…; without it, JANUA_RECOVERY_KEY
+    /// A file with the recovery key (jrk_…); you can also put the key in JANUA_RECOVERY_KEY
     #[arg(long, value_name = "FILE", env = "JANUA_RECOVERY_KEY_FILE")]
     pub recovery_key_file: Option<PathBuf>,
 }

@@ -51,15 +51,15 @@ pub enum ClusterCommand {
         #[command(flatten)]
         options: Options,
     },
-    /// Set the number of further replicas per shard, which answer reads and do not vote
+    /// Set the number of extra replicas per shard that serve reads but do not vote
     ReadReplicas {
-        /// A number, `all` for one on every node, or `auto` for that only if a tenant has most users
+        /// A number, `all` for one on every node, or `auto` for one on every node only if a tenant has more than half of all users
         #[arg(value_parser = parse_read_replicas)]
         count: Value,
         #[command(flatten)]
         options: Options,
     },
-    /// Set the time after which other nodes receive the replicas of an unreachable node
+    /// Set how long a node can be unreachable before its replicas move to other nodes
     RepairAfter {
         /// A number of seconds, or `never`
         #[arg(value_parser = parse_repair_after)]
@@ -69,25 +69,25 @@ pub enum ClusterCommand {
     },
     /// Keep the leaders in these zones, near the clients
     LeaderZones {
-        /// Names of zones; without any, every zone may lead
+        /// Names of zones; omit them to allow leaders in every zone
         #[arg(value_delimiter = ',')]
         zones: Vec<String>,
         #[command(flatten)]
         options: Options,
     },
-    /// Allow this node to create a new cluster, once; needed unless its public URL and cluster port are on loopback
+    /// Allow this node to create a new cluster, once; not needed if its public URL and cluster port are on loopback
     Init(LocalOptions),
-    /// Print the command that configures a further node; it contains secrets
+    /// Print the command to run on a new node so that it joins this cluster; it contains secrets
     Invite(LocalOptions),
     /// Print the secret that a new node needs to join, from the data directory of a member
     Secret(LocalOptions),
-    /// Reset the time of all shards to the clocks of the nodes, after these were wrong
+    /// Reset the cluster's time to the clocks of the nodes; run it after you have corrected a wrong clock
     SetTime(Options),
     /// Resume webhooks, mail, backups and erasures, which are paused after a restore
     Resume(Options),
-    /// Continue without nodes that are lost for good, after shards have lost their quorum; run it on a remaining node
+    /// Restore service after permanently lost nodes have left shards without a quorum; run it on a remaining node
     Recover(Recover),
-    /// Show how the replicas of a disputed shard differ, or keep one of them
+    /// Show how the replicas of a shard differ, or replace them with the correct one
     Repair(Repair),
 }
 

@@ -29,10 +29,10 @@ pub struct Removal {
     /// Return at once; the node leaves in the background
     #[arg(long)]
     no_wait: bool,
-    /// Remove a working node although fewer than two working copies of the data remain
+    /// Remove a working node even if fewer than two working copies of the data would remain
     #[arg(long)]
     force: bool,
-    /// End the removal of the node; it receives replicas again
+    /// Cancel the removal of the node; it receives replicas again
     #[arg(long, conflicts_with_all = ["force", "no_wait"])]
     cancel: bool,
     #[command(flatten)]

@@ -35,12 +35,12 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct Repair {
-    /// Number of the disputed shard
+    /// Number of the shard whose replicas differ
     shard: u16,
     /// Name or number of the node whose replica is right; it must have every committed entry
     #[arg(long, value_name = "NODE")]
     keep: Option<String>,
-    /// Replace the replicas that differ from it; without it, only report the differences
+    /// Replace the replicas that differ from that of --keep; without this flag, the command only reports the differences
     #[arg(long, requires = "keep")]
     yes: bool,
     /// Sources of the configuration.

@@ -37,7 +37,7 @@ use crate::shutdown::Signals;
     terminal). Exit code 0: no write was lost, and with --for all writes were verified; 1: a write was \
     lost, or the cluster could not start.")]
 pub struct Demo {
-    /// Number of nodes; from five on, the cluster tolerates two failures at once
+    /// Number of nodes; with five or more, the cluster survives two failures at once
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u8).range(3..=9))]
     nodes: u8,
     /// Maximum number of requests per second
@@ -46,10 +46,10 @@ pub struct Demo {
     /// Stop after this time (10s, 5min), when all acknowledged writes are verified
     #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
     length: Option<Duration>,
-    /// Kill a node at this interval, each in turn, and restart it halfway to the next
+    /// Kill the nodes in turn at this interval, and restart each after half the interval
     #[arg(long, value_name = "TIME", value_parser = seconds)]
     kill_every: Option<Duration>,
-    /// Print one JSON object per second instead of the view; the default without a terminal
+    /// Print one JSON object per second instead of the live view; the default without a terminal
     #[arg(long)]
     json: bool,
 }

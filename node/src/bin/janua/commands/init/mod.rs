@@ -37,26 +37,26 @@ const EXAMPLE: &str = include_str!("../../../../../packaging/debian/janua.toml")
     after_help = "Example:\n  janua init id.example.com --email you@example.com --backup s3://bucket/janua\n  sudo janua serve"
 )]
 pub struct Init {
-    /// The domain at which users sign in; its DNS record must lead to this machine
+    /// The domain at which users sign in; its DNS record must point to this machine
     #[arg(required_unless_present = "join", value_parser = public_url)]
     domain: Option<String>,
     /// Your contact address for the certificate authority [acme.email]
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
-    /// Listen on 127.0.0.1:3000 for a proxy on this machine, which has the certificate
+    /// Listen on 127.0.0.1:3000 for a reverse proxy on this machine that terminates TLS
     #[arg(long)]
     behind_proxy: bool,
-    /// Back up there daily and every 10 seconds, and print the recovery key; a bucket needs the AWS_ variables
+    /// Store a daily backup there, and the changes every 10 seconds; prints the recovery key. A bucket needs the AWS_ environment variables
     #[arg(long, value_name = "DIRECTORY|s3://BUCKET/FOLDER", value_parser = StoreLocation::parse)]
     backup: Option<StoreLocation>,
-    /// Configure a further node, with the text from `janua cluster invite`; `-` reads it from standard input
+    /// Join an existing cluster, with the text from `janua cluster invite`; `-` reads it from standard input
     #[arg(long, value_name = "TEXT", num_args = 0..=1, default_missing_value = "-")]
     #[arg(conflicts_with_all = ["domain", "behind_proxy", "backup"])]
     join: Option<String>,
-    /// A further setting, such as --set cluster.listen=10.0.0.1:7000; can be repeated
+    /// Any other setting, such as --set cluster.listen=10.0.0.1:7000; can be repeated
     #[arg(long, value_name = "SECTION.KEY=VALUE", value_parser = key_and_value)]
     set: Vec<(String, String)>,
-    /// The file to write [default: ./janua.toml; for root, /etc/janua/janua.toml of the package]
+    /// The file to write [default: ./janua.toml; as root with the package installed, /etc/janua/janua.toml]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
 }

@@ -46,7 +46,7 @@ pub struct Restore {
     /// Restore the state at this time (RFC 3339), such as 2026-01-15T14:02:00Z
     #[arg(long, value_name = "TIME", value_parser = parse_moment)]
     at: Option<Timestamp>,
-    /// Verify the whole backup and describe its content; it is unpacked into a temporary directory
+    /// Only verify the backup and describe its content; this unpacks it into a temporary directory
     #[arg(long)]
     check: bool,
     /// Sources of the configuration; --data-dir names the directory, which must be empty.

@@ -31,10 +31,10 @@ use crate::output::{print_error, print_result, shell_word};
 pub struct Source {
     /// The backup file
     file: Option<PathBuf>,
-    /// A backup in the directory or bucket of [backup]: its name, or `latest`, which includes the increments
+    /// Restore from the directory or bucket configured in [backup]: a backup's name, or `latest` for the newest state
     #[arg(long, value_name = "NAME|latest")]
     scheduled: Option<String>,
-    /// List the backups in the directory or bucket of [backup], and the times that they cover
+    /// List the backups in the directory or bucket configured in [backup], and the times that they cover
     #[arg(long)]
     pub list: bool,
 }

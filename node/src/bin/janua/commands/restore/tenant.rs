@@ -76,7 +76,7 @@ pub struct RestoreTenant {
     /// A backup of this tenant, or of its cluster
     #[arg(required_unless_present = "scheduled")]
     file: Option<PathBuf>,
-    /// A backup in the directory or bucket of [backup]: its name, or `latest`, which includes the increments
+    /// Restore from the directory or bucket configured in [backup]: a backup's name, or `latest` for the newest state
     #[arg(long, value_name = "NAME|latest", conflicts_with = "file")]
     scheduled: Option<String>,
     /// Restore a copy with this id and slug, beside the original
@@ -88,16 +88,16 @@ pub struct RestoreTenant {
     /// Replace the tenant of the backup, or an earlier copy of it; it keeps its keys, certificates and status
     #[arg(long)]
     replace: bool,
-    /// The new file that first receives the replaced tenant; by default, one in the working directory
+    /// Back up the tenant to this new file before replacing it; by default, to a file in the working directory
     #[arg(long, value_name = "FILE", requires = "replace")]
     save: Option<PathBuf>,
     /// Do not back up the replaced tenant; the restore then cannot be undone
     #[arg(long, requires = "replace", conflicts_with = "save")]
     no_save: bool,
-    /// Accept a backup of the cluster with this signer; the file is then trusted like the operator
+    /// Accept a backup from another cluster, whose `janua cluster status` shows this signer; the file is then trusted like the operator
     #[arg(long, value_name = "FINGERPRINT")]
     signer: Option<String>,
-    /// Encrypt its secrets under a new key, for example after a theft; a copy always has one
+    /// Encrypt the tenant's secrets with a new key, for example after a key was stolen; a copy always gets a new key
     #[arg(long)]
     new_key: bool,
     #[command(flatten)]

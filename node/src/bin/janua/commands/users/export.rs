@@ -20,7 +20,7 @@ pub struct Export {
     /// Also print permissions, roles, organizations and memberships
     #[arg(long)]
     organizations: bool,
-    /// Do not mark users for suspension whose passkeys stay behind after a reset; their password alone then signs in
+    /// Do not mark users for suspension if their passkeys are left out because they have not signed in since a reset; they can then sign in with only a password
     #[arg(long)]
     allow_lost_factors: bool,
 }

@@ -102,19 +102,19 @@ pub enum UsersCommand {
     /// Remove the authenticator app, backup codes and passkeys of a user, and end all sessions
     #[command(after_help = "Example:\n  janua users reset-mfa ada@example.com --tenant acme")]
     ResetMfa(User),
-    /// End all login methods, second factors, sessions and grants of a user, and all that the user has issued
+    /// Reset a stolen account: remove its login methods and second factors, and revoke its sessions, grants, keys and invitations
     #[command(after_help = "Example:\n  janua users reset ada@example.com --tenant acme")]
     Reset(User),
-    /// Print a link with which a user sets a password; it works once, within an hour
+    /// Print a single-use link that lets a user set a password; it expires in an hour
     #[command(after_help = "Example:\n  janua users password-link ada --tenant acme")]
     PasswordLink(User),
-    /// Send a welcome mail, whose link sets a password; it works once, within seven days
+    /// Send a welcome email with a single-use link to set a password; it expires in seven days
     #[command(after_help = "Example:\n  janua users welcome ada@example.com --tenant acme")]
     Welcome(User),
-    /// Replace the steps that a user must take at the next login
+    /// Set the steps that a user must complete at the next login
     #[command(after_help = "Example:\n  janua users require ada@example.com enroll_mfa")]
     Require(Require),
-    /// Print a link that starts a session as a user; it works once, within 60 seconds
+    /// Print a single-use link that signs you in as a user; it expires in 60 seconds
     #[command(
         after_help = "Example:\n  janua users impersonate ada@example.com --reason 'Ticket 4711'"
     )]
@@ -144,13 +144,13 @@ pub struct Create {
     /// Family name
     #[arg(long, value_name = "NAME")]
     last_name: Option<String>,
-    /// The file with the password, such as /dev/stdin; with `password-link`, the user chooses one
+    /// The file with the password, such as /dev/stdin; to let the user choose one, run `password-link` instead
     #[arg(long, value_name = "FILE")]
     password_file: Option<String>,
-    /// A step of the first login; repeat it for several
+    /// A step that the user must complete at the first login; can be repeated
     #[arg(long, value_name = "ACTION", value_parser = ACTIONS)]
     require: Vec<String>,
-    /// Send a welcome mail, whose link sets a password
+    /// Send a welcome email with a link to set a password
     #[arg(long, requires = "email")]
     welcome: bool,
 }
@@ -160,7 +160,7 @@ pub struct Create {
 pub struct Require {
     #[command(flatten)]
     user: User,
-    /// The steps; without any, the present ones are removed
+    /// The steps, which replace the current ones; omit them to require none
     #[arg(value_parser = ACTIONS)]
     actions: Vec<String>,
 }

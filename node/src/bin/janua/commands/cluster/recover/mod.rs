@@ -26,13 +26,13 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct Recover {
-    /// Recover; without it, only report the possible losses
+    /// Perform the recovery; without this flag, the command only reports what could be lost
     #[arg(long)]
     yes: bool,
     /// Names or numbers of all unreachable nodes, separated by commas. Stop them first; they can never return
     #[arg(long, value_name = "NODES", value_delimiter = ',')]
     lost: Vec<String>,
-    /// Recover a stopped node although other nodes respond and could form a quorum with it
+    /// Recover a stopped node even if other nodes respond and could form a quorum with it
     #[arg(long, conflicts_with = "lost")]
     force: bool,
     #[command(flatten)]

@@ -37,8 +37,7 @@ const WITHOUT_API: &str = "organizations, roles and required single sign-on: the
 /// `janua users import`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Exit codes: 0 no line failed, 1 a line or the node failed, or a line needs --overwrite, \
-    2 invalid command line or file, or a failure of the source; nothing was written."
+    after_help = "Exit codes: 0 no line failed; 1 a line or the node failed, or a line needs --overwrite; 2 nothing was written, because the command line or a file is invalid, or the source failed."
 )]
 pub struct Import {
     /// The server that the users come from
@@ -50,7 +49,7 @@ pub struct Import {
     /// Read organizations, roles and members from the API of Clerk, WorkOS or Auth0, with the key or token in JANUA_SOURCE_KEY
     #[arg(long, value_name = "ORIGIN", value_parser = source_api::origin, required_if_eq("from", "workos"))]
     api: Option<Url>,
-    /// Make the holders of this role of the source owners of their organizations; can be repeated
+    /// Make members who have this role in the source the owners of their organizations; can be repeated
     #[arg(long = "owner-role", value_name = "KEY", requires = "api")]
     owner_roles: Vec<String>,
     /// Auth0's export of password hashes
@@ -68,7 +67,7 @@ pub struct Import {
     /// Turn Keycloak's redirect URIs of the form `ORIGIN/*` into redirectOrigins; an open redirect there can leak codes
     #[arg(long, requires = "configuration")]
     keep_wildcards: bool,
-    /// Import this group of Keycloak with its members, because the LDAP directory lacks it; can be repeated
+    /// Name a group that exists only in Keycloak and not in LDAP, so that it keeps its members; can be repeated
     #[arg(long = "local-group", value_name = "NAME")]
     local_groups: Vec<String>,
     /// The number of users that the source has reported; files with another number are rejected. Required for Firebase's CSV
@@ -77,10 +76,10 @@ pub struct Import {
     /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
     #[arg(long = "provider", value_name = "OLD=NEW", value_parser = old_and_new)]
     providers: Vec<(String, String)>,
-    /// Do not suspend users who lose all second factors, and accept files that show none; the password alone then signs in
+    /// Do not suspend users whose second factors cannot be imported, and accept files that list no factors; these users can then sign in with only a password
     #[arg(long)]
     allow_lost_factors: bool,
-    /// Let the source win over users, organizations and roles that exist. This undoes changes made in Janua, so use it only until the switch
+    /// Overwrite existing users, organizations and roles with the data of the source. This undoes changes made in Janua, so use it only until you switch over
     #[arg(long)]
     overwrite: bool,
     /// Print the result that the import would have, and change nothing in the tenant
