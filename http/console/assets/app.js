@@ -58,7 +58,8 @@ function TenantConsole() {
 function CurrentPage({ tenant }) {
   const { page: name, id, tab, params } = useStore(route);
   const page = NAVIGATION.flatMap((group) => group.pages).find((page) => page.name === name);
-  if (!page) return html`<${DeadEnd} title=${t('Page not found')} text=${t('This address leads to no page.')} />`;
+  if (!page)
+    return html`<${DeadEnd} title=${t('Page not found')} text=${t('This page does not exist. Check the URL.')} />`;
   if (!allows(page.role)) return html`<${DeadEnd} title=${page.label} text=${requiresRole(page.role)} />`;
 
   // An operator can manage the cluster without a tenant.
@@ -93,7 +94,9 @@ function UnavailableTenant({ title, tenant }) {
   }, [other]);
 
   if (!isLost) return html`<${Page} title=${title}><${Pending} query=${tenant} /><//>`;
-  const text = t('A recovery found no data of this tenant. Select another one above.');
+  const text = t(
+    'This tenant’s data was lost, and the cluster recovery could not find it. Select another tenant above.',
+  );
   return html`<${DeadEnd} title=${t('Tenant lost')} text=${text} />`;
 }
 

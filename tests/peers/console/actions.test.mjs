@@ -62,7 +62,7 @@ test('an administrator impersonates a user', async () => {
   await open('sign-in/security');
   await save('Impersonation', { 'Allow impersonation': true });
   await open(`users/${user.id}`);
-  assert.match(await act('Impersonate', { Reason: 'Ticket 4711' }), /within 60 seconds/);
+  assert.match(await act('Impersonate', { Reason: 'Ticket 4711' }), /expires in 60 seconds/);
 });
 
 test('support exports the data of a user', async () => {
@@ -232,7 +232,7 @@ test('the role mapping warns before its first entry, and groups then decide', as
   await save('Role mapping', {});
   const groups = { IT: 'admin', Sales: 'member' };
   assert.deepEqual(await api(`GET /${path}/role-mapping`), { defaultRole: 'viewer', groups });
-  assert.equal(await card.getByText('With the first group').count(), 0);
+  assert.equal(await card.getByText('Once you map a group').count(), 0);
   await save('Role mapping', { 'Default role': { option: 'Member' } });
   assert.deepEqual(await api(`GET /${path}/role-mapping`), { defaultRole: 'member', groups });
 

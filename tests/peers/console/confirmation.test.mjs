@@ -92,7 +92,7 @@ test('password and code confirm, and wrong ones do not end the session', async (
     await sam.fill(dialog, { Password: password, Code: code(secret, steps) });
     await sam.page.keyboard.press('Enter');
     await sam.see(text);
-    assert.equal(await sam.page.getByText('Your session has ended').count(), 0);
+    assert.equal(await sam.page.getByText('You have been signed out').count(), 0);
     await sam.check(text, REFUSED);
   }
   const sent = sam.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/users'));

@@ -75,7 +75,7 @@ function ConfirmationDialog() {
     });
   }
 
-  const description = t('You signed in a while ago. After the confirmation, you continue where you were.');
+  const description = t('You signed in a while ago. Confirm that it is you to continue where you left off.');
   const state = (/** @type {Method} */ method) => (busy === method ? 'busy' : '');
   return html`
     <${Dialog} title=${t('Confirm your identity')} description=${description} kind="narrow" onClose=${cancel}>

@@ -197,7 +197,7 @@ export function OutageBanner({ hasData }) {
         ${Boolean(current.unreachable?.length) && html`<p>${fill(t('If these nodes are lost for good, run {command} on a remaining, running node.'), { command })}</p>`}
         <p>
           ${hasData && fill(t('Actions are disabled. The data below was loaded {time}.'), { time: time(loadedAt.value) })}
-          ${' '}${t('This page recovers by itself.')}
+          ${' '}${t('This page will update automatically.')}
         </p>
       <//>
     </div>`;

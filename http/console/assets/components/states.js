@@ -42,7 +42,7 @@ export function Failure({ error, details = error.details, onRetry }) {
   return html`
     <div role="alert" class="failure">
       <${Notice} tone="bad" action=${action}>
-        <p>${hasEnded ? t('Your session has ended. Your input is kept.') : (MESSAGES[error.code] ?? error.message)}</p>
+        <p>${hasEnded ? t('You have been signed out. What you entered is still here.') : (MESSAGES[error.code] ?? error.message)}</p>
         ${details.map(({ field, message = '' }) => html`<p>${field ? `${field}: ${message}` : capitalize(message)}</p>`)}
         ${error.requestId && html`<p class="hint">${t('Request ID')} <${Id} value=${error.requestId} /></p>`}
       <//>

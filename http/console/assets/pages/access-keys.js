@@ -24,7 +24,7 @@ function revocation(name) {
     label: t('Revoke'),
     title: t('Revoke {name}', { name }),
     isDestructive: true,
-    description: t('All requests with this key fail at once.'),
+    description: t('All requests with this key will fail immediately.'),
     success: t('Revoked {name}.', { name }),
   };
 }
@@ -78,7 +78,7 @@ export function OrganizationKeys({ organization: { id: orgId }, tenant }) {
     role: 'admin',
     label: t('Create access key'),
     icon: 'plus',
-    description: t('A service calls your API with it. The owners receive an email.'),
+    description: t('Lets a service call your API for this organization. Its owners are notified by email.'),
     initial: { role: 'viewer' },
     fields: [
       { name: 'name', label: t('Name'), isRequired: true },

@@ -33,7 +33,7 @@ const SERVER_SCOPES = [
   { id: 'groups:write', name: t('Change groups'), privileged: false },
 ];
 
-const PRIVILEGED_HINT = t('A privileged scope can lead to the login of a user.');
+const PRIVILEGED_HINT = t('A key with a privileged scope can be used to sign in as your users.');
 
 const privilegedTag = () => status('warn', t('Privileged'), 'shield');
 
@@ -161,11 +161,11 @@ function createKey() {
         label: t('Type'),
         type: 'radios',
         choices: [
-          { value: 'secret', label: TYPES.secret, hint: t('For servers. It acts within its scopes.') },
+          { value: 'secret', label: TYPES.secret, hint: t('For your backend. It can do only what its scopes allow.') },
           {
             value: 'publishable',
             label: TYPES.publishable,
-            hint: t('For browsers and apps. It only names the tenant.'),
+            hint: t('For browsers and apps. It only identifies the tenant, so it can be public.'),
           },
         ],
       },
@@ -217,7 +217,7 @@ function keyActions(key) {
       title: t('Revoke {name}', { name }),
       isDestructive: true,
       worksWhenManaged: true,
-      description: t('All requests with this key fail at once.'),
+      description: t('All requests with this key will fail immediately.'),
       success: t('Revoked {name}.', { name }),
     }),
   );

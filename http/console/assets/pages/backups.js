@@ -152,7 +152,7 @@ function saveKey({ text, publicKey, authenticationKey }) {
       {
         // After a new login, the answer for one key must not count for another.
         name: `local.${publicKey}`,
-        label: t('I have stored the key apart from the backups'),
+        label: t('I have stored the key separately from the backups'),
         type: 'checkbox',
         isRequired: true,
         before: () => html`<div class="stack"><${Secret} label=${t('Recovery key')} value=${text} /></div>`,
@@ -195,10 +195,10 @@ function summary({ backups, schedule, store }, fingerprint, cluster) {
 /** @param {number | null | undefined} lag Age in seconds of the oldest write that the store lacks. */
 function continuous(lag) {
   if (typeof lag !== 'number') return none(t('Not set'));
-  if (lag === 0) return status('good', t('The store has every write'));
+  if (lag === 0) return status('good', t('All changes are backed up'));
   return status(
     lag < MAX_LAG_SECONDS ? 'good' : 'warn',
-    t('The store lags by {duration}', { duration: formatDuration(lag) }),
+    t('The backup is {duration} behind', { duration: formatDuration(lag) }),
   );
 }
 

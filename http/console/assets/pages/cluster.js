@@ -339,7 +339,9 @@ function Shards({ cluster }) {
       {
         name: 'readReplicas',
         label: t('Read replicas'),
-        hint: t('A number, "all", or "auto" for a tenant with most users.'),
+        hint: t(
+          'A number, "all" for one on every node, or "auto" to do so only for a tenant with more than half of all users.',
+        ),
       },
       { name: 'leaderZones', label: t('Leader zones'), type: 'lines', hint: t('One per line. Empty allows all.') },
       {

@@ -134,7 +134,7 @@ function Review({ draft: { document, force }, plan: { changes, etag }, onDone, o
   /** @param {import('../lib/api.js').ApiError} error */
   function onFailure({ code }) {
     if (code !== 'precondition_failed') return;
-    showToast(t('The tenant has changed meanwhile. Show the plan again.'), 'alert');
+    showToast(t('The tenant has changed since this plan was made. Show the plan again.'), 'alert');
     onCancel();
   }
   const description = t('The document then manages its resources and settings. The console can no longer edit them.');

@@ -10,18 +10,21 @@ const clusterPage = () => allows('operator') && 'cluster';
 /** @type {Record<string, { text: string, page: (failure: Failure) => string | false }>} */
 const TYPES = {
   connection: {
-    text: t('Single sign-on of {name} fails.'),
+    text: t('Single sign-on of {name} is failing.'),
     page: ({ organizationId }) => `organizations/${organizationId}/single-sign-on`,
   },
-  provider: { text: t('The provider {name} fails.'), page: () => 'sign-in/providers' },
-  directory: { text: t('Directory sync of {name} fails.'), page: ({ id }) => `organizations/${id}/directory` },
-  ldap: { text: t('The LDAP directory {name} fails.'), page: ({ id }) => `ldap/${id}` },
+  provider: { text: t('The provider {name} is failing.'), page: () => 'sign-in/providers' },
+  directory: { text: t('Directory sync of {name} is failing.'), page: ({ id }) => `organizations/${id}/directory` },
+  ldap: { text: t('The LDAP directory {name} is failing.'), page: ({ id }) => `ldap/${id}` },
   mail: {
-    text: t('The mail server fails. Users receive no emails.'),
+    text: t('The mail server is failing. Users are not receiving emails.'),
     page: ({ id }) => (id === 'cluster' && allows('operator') ? 'email/outbox' : 'email/delivery'),
   },
-  sms: { text: t('The SMS webhook fails. Users receive no text messages.'), page: () => 'sign-in/registration' },
-  hook: { text: t('The {name} hook fails.'), page: () => allows('admin') && 'hooks' },
+  sms: {
+    text: t('The SMS webhook is failing. Users are not receiving text messages.'),
+    page: () => 'sign-in/registration',
+  },
+  hook: { text: t('The {name} hook is failing.'), page: () => allows('admin') && 'hooks' },
   webhook: { text: t('A webhook of {name} is failing.'), page: ({ id }) => `webhooks/${id}` },
   certificate: { text: t('The certificate {name} needs attention.'), page: clusterPage },
   backup: { text: t('The backups need attention.'), page: ({ at }) => (at ? 'backups' : 'cluster') },

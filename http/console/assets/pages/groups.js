@@ -194,13 +194,13 @@ function MemberOf({ group }) {
   });
   return html`
     <${FormCard} action=${edit} />
-    <${Card} title=${t('All groups that it gives')}>
+    <${Card} title=${t('All inherited groups')}>
       ${table({
         query,
         rows: query.data && given,
         cursor: false,
         columns: [...COLUMNS, reasonColumn(given, ({ id }) => group.memberOf.includes(id))],
-        empty: { icon: 'layers', text: t('The group gives no other group.') },
+        empty: { icon: 'layers', text: t('Its members inherit no other groups.') },
       })}
     <//>`;
 }
@@ -278,7 +278,7 @@ function Settings({ group, tenant }) {
   // GitHub has no OpenID Connect for users, and therefore no claims.
   const providers = Object.entries(tenant.settings.oauth).filter(([id]) => id !== 'github');
   const description = t(
-    'At each login, a user joins this group if the provider sends one of these names, and else leaves it.',
+    'At each sign-in, the user is added to this group if the provider sends one of these names, and removed from it otherwise.',
   );
   return html`
     <${FormCard} action=${edit} />

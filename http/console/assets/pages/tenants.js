@@ -185,7 +185,7 @@ function tenantActions(tenant) {
         role: 'operator',
         label: t('Move'),
         title: t('Move {name} to another shard', { name }),
-        description: t('The tenant serves during the move. To cancel a move, enter the present shard.'),
+        description: t('The tenant stays online during the move. To cancel a move, enter its current shard.'),
         fields: [{ name: 'shard', label: t('Shard'), type: 'number', isRequired: true }],
         success: t('Saved {name}.', { name }),
       }),
@@ -254,11 +254,13 @@ function exportUsers({ id: tenantId, slug }) {
 function deleteTenant({ id: tenantId, name, users, status, purgeAt }) {
   const erasure = plural(
     users,
-    'Erases {count} user, and all organizations, keys and events for good.',
-    'Erases {count} users, and all organizations, keys and events for good.',
+    'Permanently erases {count} user, and all organizations, keys and events.',
+    'Permanently erases {count} users, and all organizations, keys and events.',
   );
   const deletion = t('Suspends the tenant, and erases it after a waiting time. Until then, you can reactivate it.');
-  const loss = t('A recovery found no data of this tenant. Deleting it frees its ID and its slug.');
+  const loss = t(
+    'This tenant’s data was lost, and the cluster recovery could not find it. Deleting it frees its ID and its slug.',
+  );
   const isErased = Boolean(purgeAt) || status === 'lost';
   return action({
     operation: 'DELETE /admin/tenants/{tenantId}',

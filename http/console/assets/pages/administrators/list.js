@@ -45,10 +45,10 @@ const METHODS = { passkey: t('Passkey'), password: t('Password'), totp: t('Authe
 
 /** @type {(Choice & { value: AdminRole })[]} */
 const ROLES = [
-  { value: 'viewer', label: ROLE_NAMES.viewer, hint: t('Reads everything in this tenant.') },
-  { value: 'support', label: ROLE_NAMES.support, hint: t('Also helps users who cannot sign in.') },
-  { value: 'admin', label: ROLE_NAMES.admin, hint: t('Changes everything in this tenant.') },
-  { value: 'operator', label: ROLE_NAMES.operator, hint: t('Manages all tenants and the cluster.') },
+  { value: 'viewer', label: ROLE_NAMES.viewer, hint: t('Can view everything in this tenant.') },
+  { value: 'support', label: ROLE_NAMES.support, hint: t('Can also help users who cannot sign in.') },
+  { value: 'admin', label: ROLE_NAMES.admin, hint: t('Can change everything in this tenant.') },
+  { value: 'operator', label: ROLE_NAMES.operator, hint: t('Can manage all tenants and the cluster.') },
 ];
 
 const TABS = [
@@ -127,7 +127,7 @@ function showLink({ url, expiresAt }) {
 /** @param {{ tenantId: string, type: string, id: string }[]} remaining */
 function showRemaining(remaining) {
   return html`
-    <p>${t('The invitations and setup links have ended. These still work; rotate or review them:')}</p>
+    <p>${t('This administrator’s invitations and setup links were revoked. The following still work, so rotate or review them:')}</p>
     <ul>
       ${remaining.map(({ tenantId, type, id }) => html`<li>${tenantId}: <code>${type} ${id}</code></li>`)}
     </ul>`;

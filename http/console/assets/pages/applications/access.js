@@ -31,7 +31,7 @@ const FIELDS = [
     type: 'radios',
     choices: [
       { value: 'all', label: t('Every user'), hint: t('Includes people who register themselves.') },
-      { value: 'selected', label: t('Only selected people'), hint: t('An empty selection admits nobody.') },
+      { value: 'selected', label: t('Only selected people'), hint: t('If you select nothing, nobody can sign in.') },
     ],
   },
   { name: 'access.allow.groupIds', label: t('Groups'), type: 'groups', isShown },
@@ -59,7 +59,7 @@ const FIELDS = [
     name: 'access.impersonation',
     label: t('Allow impersonation'),
     type: 'checkbox',
-    hint: t('Tokens show it only by the claim “act”, and SAML assertions not at all.'),
+    hint: t('Only the claim “act” marks a token as impersonated. SAML assertions are not marked at all.'),
   },
 ];
 
@@ -73,7 +73,9 @@ export function Access({ client }) {
     role: 'admin',
     label: t('Save'),
     title: t('Access rule'),
-    description: client.saml ? SAML_SESSIONS : t('Saving ends the tokens of all logins that do not meet the rule.'),
+    description: client.saml
+      ? SAML_SESSIONS
+      : t('Saving revokes the tokens of everyone whose sign-in does not meet the rule.'),
     current: { access: saved, local: { audience } },
     fields: FIELDS,
     body({ local, access }) {

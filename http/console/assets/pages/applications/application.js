@@ -103,7 +103,7 @@ function Credentials({ client, tenant }) {
         <${CopyField} label=${t('Client ID')} value=${client.clientId} />
       </div>
     <//>
-    <${Card} title=${t('Endpoints')} description=${t('Most libraries find them by the issuer.')}>
+    <${Card} title=${t('Endpoints')} description=${t('Most libraries discover them from the issuer URL.')}>
       <div class="stack">
         <${CopyField} label=${t('Discovery document')} value="${issuer}/.well-known/openid-configuration" />
         <${CopyField} label=${t('Authorization endpoint')} value="${issuer}/oauth/authorize" />
@@ -148,7 +148,7 @@ function Grants({ client, params: { cursor } }) {
       label: t('Revoke'),
       title: t('Revoke grant'),
       isDestructive: true,
-      description: t('Ends all tokens of this user for {name}, and forgets the consent.', { name: client.name }),
+      description: t('Revokes this user’s tokens and consent for {name}.', { name: client.name }),
       success: t('Grant revoked.'),
     });
   return html`
@@ -359,7 +359,7 @@ function formsOf({ saml, sdk }) {
   const nameId = { ...SUBJECT, label: t('Persistent NameID') };
   if (saml) return [general([...PROFILE, ORGANIZATION]), { title: 'SAML', fields: [...SAML_FIELDS, nameId] }];
   if (!sdk) return [general(GENERAL), { title: t('Protocol'), fields: PROTOCOL }];
-  const description = t('Logins return to it. Change it in your code too.');
+  const description = t('Users return to this URL after they sign in. If you change it, update your code too.');
   return [general(PROFILE), { title: t('Callback URL'), description, fields: CALLBACK }];
 }
 
@@ -390,7 +390,7 @@ function Settings({ client }) {
     isDestructive: enabled,
     worksWhenManaged: enabled,
     description: enabled
-      ? (samlEffect ?? t('Ends all tokens of the application, and rejects its logins.'))
+      ? (samlEffect ?? t('Revokes all tokens of the application. Nobody can sign in to it.'))
       : t('The application can sign users in again.'),
     body: () => ({ enabled: !enabled }),
     success: t('Saved {name}.', { name }),
@@ -401,7 +401,7 @@ function Settings({ client }) {
     role: 'admin',
     label: t('Delete application'),
     isDestructive: true,
-    description: samlEffect ?? t('Ends all tokens and grants of the application for good.'),
+    description: samlEffect ?? t('Permanently revokes all tokens and grants of the application.'),
     confirmation: name,
     success: t('Deleted {name}.', { name }),
     next: () => link('applications'),

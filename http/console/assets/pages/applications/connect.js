@@ -239,7 +239,7 @@ function createClient(tenant, preset) {
         label: t('Redirect URIs'),
         type: 'lines',
         placeholder: 'https://app.example.com/callback',
-        hint: t('Logins may return to these addresses. One per line.'),
+        hint: t('The URLs to which users can return after they sign in. One per line.'),
         isRequired: true,
         isShown: hasUsers,
       },

@@ -51,7 +51,7 @@ function editor(client, name, form, needed) {
       ...save,
       label: t('Remove'),
       title: t('Remove {name}', { name: entry.subject ?? entry.to }),
-      description: t('Its tokens end at once.'),
+      description: t('Its tokens are revoked immediately.'),
       isDestructive: true,
       body: () => replace(list.indexOf(entry)),
     });

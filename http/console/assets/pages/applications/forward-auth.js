@@ -52,7 +52,7 @@ export function ForwardAuth({ client, tenant, params }) {
   return html`
     <${Card}
       title=${t('Configuration of the proxy')}
-      description=${t('Replace 127.0.0.1:8080 with your application. Only the proxy may be able to reach it. If Janua is behind a proxy too, let the check call a node directly.')}
+      description=${t('Replace 127.0.0.1:8080 with your application, and make sure that only the proxy can reach it. If Janua is behind a proxy too, send the authentication check directly to a node.')}
       actions=${html`<${SelectFilter} name="proxy" label="Proxy" choices=${CHOICES} />`}
     >
       <div class="stack">

@@ -73,7 +73,7 @@ function issuerActions(current) {
       label: t('Delete'),
       title: name,
       isDestructive: true,
-      description: t('Removes its workloads, and ends all tokens of their applications.'),
+      description: t('Removes its workloads, and revokes all tokens of their applications.'),
       success: t('Deleted {name}.', { name }),
     }),
   );

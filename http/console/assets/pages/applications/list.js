@@ -116,7 +116,7 @@ const OTHER_URLS = {
       name: 'settings.redirectUrls',
       label: t('Redirect URLs'),
       type: 'lines',
-      hint: t('Logins may return to these addresses. One per line.'),
+      hint: t('The URLs to which users can return after they sign in. One per line.'),
     },
     {
       name: 'settings.allowedOrigins',
@@ -128,7 +128,7 @@ const OTHER_URLS = {
       name: 'settings.applicationUrl',
       label: t('Application URL'),
       type: 'url',
-      hint: t('The account pages lead back to it.'),
+      hint: t('The account pages link back to this URL.'),
     },
   ],
 };
@@ -171,7 +171,7 @@ const SETTINGS = [
     name: 'accessTokenAlgorithm',
     label: t('Algorithm of access tokens'),
     type: 'select',
-    choices: ['', 'RS256', 'ES256'].map((value) => ({ value, label: value || t('That of the application') })),
+    choices: ['', 'RS256', 'ES256'].map((value) => ({ value, label: value || t('Same as the application') })),
   },
   { name: 'allowsSelfRegistered', label: t('Allow self-registered clients, such as MCP clients'), type: 'checkbox' },
 ];

@@ -11,7 +11,7 @@ const FIELDS = [
     type: 'radios',
     choices: [
       { value: 'all', label: t('Everybody'), hint: t('Includes people who register themselves.') },
-      { value: 'selected', label: t('Members of some groups'), hint: t('An empty selection admits nobody.') },
+      { value: 'selected', label: t('Members of some groups'), hint: t('If you select nothing, nobody can sign in.') },
     ],
   },
   { name: 'local.groupIds', label: t('Groups'), type: 'groups', isShown: ({ local }) => local.audience === 'selected' },
@@ -34,7 +34,9 @@ export function OfflineAccess({ client: { id: clientId, name, offlineGroupIds: s
     role: 'admin',
     label: t('Save'),
     title: t('Offline access'),
-    description: t('With the scope "offline_access", tokens outlast the sign-out. They end with the group.'),
+    description: t(
+      'With the scope "offline_access", tokens stay valid after the user signs out. They stop working when the user leaves the group.',
+    ),
     current: valuesOf(saved),
     fields: FIELDS,
     body: (changes) => ({ offlineGroupIds: groupIdsOf(changes, saved) }),

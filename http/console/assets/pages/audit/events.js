@@ -34,7 +34,7 @@ export const TENANT_EVENTS = {
   'user.reactivated': t('{user} was reactivated'),
   'user.reset': t('The account of {user} was reset'),
   'user.terms_accepted': t('{user} accepted the terms'),
-  'user.mail_sent': t('{user} was sent a mail'),
+  'user.mail_sent': t('An email was sent to {user}'),
   'user.password_link_created': t('A password link was created for {user}'),
   'user.email_verified': t('{user} verified the email address'),
   'user.password_reset': t('{user} reset the password'),

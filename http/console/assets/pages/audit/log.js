@@ -48,7 +48,7 @@ const TABS = [
 /** @type {import('../settings/section.js').Section} */
 const RETENTION = {
   title: t('Retention'),
-  description: t('Older events are deleted for good. 0 keeps all events.'),
+  description: t('Older events are permanently deleted. Enter 0 to keep all events.'),
   fields: [
     {
       name: 'settings.auditRetentionDays',

@@ -79,7 +79,7 @@ function heldNotice({ id, missingUsers, missingMemberships }, start) {
   return html`
     <${Notice} tone="warn" action=${actionButton(confirm, 'plain small')}>
       <p class="name">${t('{users} users and {memberships} memberships are missing in the directory.', numbers)}</p>
-      <p>${t('Runs hold these removals until you correct the base DNs and filters, or confirm them.')}</p>
+      <p>${t('Janua has not removed them yet. If this is a mistake, correct the base DNs and filters. Otherwise, confirm the removals.')}</p>
     <//>`;
 }
 

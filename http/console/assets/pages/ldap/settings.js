@@ -92,7 +92,9 @@ function entryFields(preset, isNew) {
         {
           value: 'trusted',
           label: t('Yes, only administrators set them'),
-          hint: t('They count as verified. An entry takes over the account with its address.'),
+          hint: t(
+            'They count as verified. A directory user takes over any existing account with the same email address.',
+          ),
         },
         {
           value: 'untrusted',
@@ -116,12 +118,15 @@ const ATTRIBUTE_FIELDS = [
   attribute('email', t('Email address')),
   attribute('firstName', t('First name')),
   attribute('lastName', t('Last name')),
-  { ...attribute('id', t('ID')), hint: t('After a change, every entry counts as another person.') },
+  {
+    ...attribute('id', t('ID')),
+    hint: t('If you change this, Janua treats every directory user as a different person.'),
+  },
   {
     name: 'attributes.appMetadata',
     label: t('Application metadata'),
     type: 'json',
-    hint: t('Each key with the name of its attribute.'),
+    hint: t('Maps each metadata key to the name of an LDAP attribute.'),
     isHalf: true,
   },
 ];

@@ -57,7 +57,7 @@ const createOrganization = action({
   icon: 'plus',
   fields: [
     { name: 'name', label: t('Name'), isRequired: true },
-    { name: 'slug', label: t('Slug'), hint: t('Optional. It follows from the name.') },
+    { name: 'slug', label: t('Slug'), hint: t('Optional. By default, it is derived from the name.') },
     {
       name: 'ownerId',
       label: t('Owner'),
@@ -240,7 +240,7 @@ function invite(orgId, roles) {
         name: 'redirectUrl',
         label: t('Redirect URL'),
         type: 'url',
-        hint: t('Optional. The page of your application at which the new member arrives.'),
+        hint: t('Optional. The page of your application to open after the invitation is accepted.'),
       },
     ],
     success: ({ email }) => t('Invited {email}. The email is queued.', { email }),

@@ -79,7 +79,7 @@ function firstEntryWarning(orgId, roles, defaultRole) {
     .filter((role) => !kept.includes(role));
   return html`
     <${Notice} tone="warn">
-      <p>${t('With the first group, members who use single sign-on or come from the directory keep only the default role and the roles of their groups. They lose other roles and direct permissions, and their invitations and access keys can end with them. Owners keep their role.')}</p>
+      <p>${t('Once you map a group, members who use single sign-on or come from the directory keep only the default role and the roles of their groups. They lose other roles and direct permissions, and any invitations and access keys that depend on those. Owners keep their role.')}</p>
       ${atRisk.map((role) => html`<${RoleHolders} key=${role} orgId=${orgId} role=${role} roles=${roles} />`)}
     <//>`;
 }

@@ -98,7 +98,7 @@ function faultNotice({ message }) {
   return html`
     <${Notice} tone="bad">
       <p>${message}</p>
-      <p class="hint">${t('Send a new setup link to the IT administrator, or ask an owner to send one. The next successful login ends this warning.')}</p>
+      <p class="hint">${t('Send a new setup link to the IT administrator, or ask an owner to send one. This warning disappears after the next successful sign-in.')}</p>
     <//>`;
 }
 
@@ -207,7 +207,7 @@ function samlFields({ settings }) {
       name: 'spEntityId',
       label: t('Entity ID'),
       placeholder: t('Automatic'),
-      hint: t('Change it only to replace another product.'),
+      hint: t('Change it only to keep the entity ID of a product that you are migrating from.'),
       isHalf: true,
     },
     {

@@ -96,7 +96,7 @@ export const BOTS = {
       isHalf: false,
       choices: [
         { value: 'off', label: t('Never'), hint: t('Only rate limits apply.') },
-        { value: 'adaptive', label: t('Adaptive'), hint: t('Above 60 such requests a minute.') },
+        { value: 'adaptive', label: t('Adaptive'), hint: t('When there are more than 60 such requests a minute.') },
         { value: 'always', label: t('Always'), hint: t('For each such request.') },
       ],
     },
@@ -134,7 +134,7 @@ export const REGISTRATION = {
       label: t('Groups of new users'),
       type: 'groups',
       isHalf: false,
-      hint: t('Not for users whom an import or an organization brings.'),
+      hint: t('Does not apply to users who are imported, or added by an organization.'),
     },
   ],
 };
@@ -176,7 +176,7 @@ export const USERNAMES = {
         {
           value: 'users',
           label: t('Users too'),
-          hint: t('Once, at sign-up. Anybody can take a free name, even admin.'),
+          hint: t('Users choose it once, at sign-up. Anyone can take any available name, even “admin”.'),
         },
       ],
     },
@@ -236,5 +236,7 @@ export const TERMS = {
 export const TRUST_MFA = {
   label: t('Trust its MFA'),
   type: 'checkbox',
-  hint: t('Its logins meet your MFA rule. Turn this on only if it always requires a second factor.'),
+  hint: t(
+    'Signing in with this provider satisfies your MFA rule. Turn this on only if the provider always requires a second factor.',
+  ),
 };

@@ -436,7 +436,7 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
       { name: `settings.oauth.${id}.trustMfa`, ...TRUST_MFA, isShown: isSameIssuer },
       {
         name: `settings.oauth.${id}.trustEmail`,
-        label: t('Trust email addresses without a status'),
+        label: t('Trust email addresses without a verification status'),
         type: 'checkbox',
         hint: t('They count as verified. Turn this on only if its users cannot choose their address.'),
         isShown: isCustom,

@@ -54,7 +54,7 @@ export function impersonate({ settings }, { id: userId }) {
     body: ({ reason, ttl, redirectUrl }) => ({ reason, ttl, redirectUrl: redirectUrl || undefined }),
     result: ({ url }) => html`
       <${CopyField} label=${t('Link')} value=${url} />
-      <p class="hint">${t('It works once, within 60 seconds. A private window keeps your own login in the application.')}</p>
+      <p class="hint">${t('The link works once and expires in 60 seconds. Open it in a private window to stay signed in to the application as yourself.')}</p>
       <a class="button" href=${url} target="_blank" rel="noreferrer">${t('Open link')}</a>`,
   });
 }

@@ -82,7 +82,7 @@ export function selectionActions(users) {
         operation: 'POST /users/{userId}/unlock',
         role: 'support',
         label: t('Unlock'),
-        description: t('Forgets the failed attempts of the users.'),
+        description: t('Clears the users’ failed sign-in attempts.'),
       },
     ),
     button(withStatus('active', 'pending'), {
@@ -97,7 +97,7 @@ export function selectionActions(users) {
       role: 'admin',
       label: t('Delete'),
       isDestructive: true,
-      description: t('Erases the accounts and their personal data for good.'),
+      description: t('Permanently erases the accounts and their personal data.'),
       confirmation: plural(users.length, '{count} user', '{count} users'),
     }),
   ];

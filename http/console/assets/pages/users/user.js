@@ -210,7 +210,12 @@ function userActions(user, settings) {
       fields: [
         { name: 'firstName', label: t('First name'), isHalf: true },
         { name: 'lastName', label: t('Last name'), isHalf: true },
-        { name: 'username', label: t('Username'), isHalf: true, hint: t('Applications may use it as a key.') },
+        {
+          name: 'username',
+          label: t('Username'),
+          isHalf: true,
+          hint: t('Applications may rely on it to identify the user.'),
+        },
         { name: 'locale', label: t('Email language'), placeholder: 'en', isHalf: true },
         { name: 'email', label: t('Email address'), type: 'email', isHalf: true },
         { name: 'phoneNumber', label: t('Phone number'), isHalf: true },
@@ -278,7 +283,9 @@ function userActions(user, settings) {
       path,
       role: 'admin',
       label: t('Send welcome email'),
-      description: t('Its link sets a password within seven days, and replaces the previous one.'),
+      description: t(
+        'The email contains a link to set a password. The link expires in seven days, and replaces any earlier one.',
+      ),
       obstacle: user.status === 'suspended' ? t('A suspended user receives no emails.') : undefined,
       success: t('Email sent to {email}.', { email: loginName(user) }),
     }),
@@ -319,7 +326,7 @@ function userActions(user, settings) {
       path,
       role: 'support',
       label: t('Unlock'),
-      description: t('Forgets the failed attempts, so that the user can sign in at once.'),
+      description: t('Clears the failed attempts, so that the user can sign in immediately.'),
       success: t('Account unlocked.'),
     }),
     reactivate: action({
@@ -365,7 +372,7 @@ function userActions(user, settings) {
       isDestructive: true,
       description: [
         t('Removes the password, passkeys, authenticator app and linked providers.'),
-        t('Ends all sessions and grants, and the access keys, invitations and tokens that the user has issued.'),
+        t('Revokes all sessions and grants, and the access keys, invitations and tokens that the user has created.'),
         t('Disables the webhooks and SSO connections that the user has set up.'),
         user.email
           ? t('Memberships remain. The user receives an email, and gets back in through {email}.', {
@@ -383,7 +390,7 @@ function userActions(user, settings) {
       role: 'admin',
       label: t('Delete user'),
       isDestructive: true,
-      description: `${t('Erases the account and its personal data for good.')} ${endsSessions}`,
+      description: `${t('Permanently erases the account and its personal data.')} ${endsSessions}`,
       confirmation: fullName(user) || loginName(user),
       success: t('Deleted {name}.', { name: loginName(user) }),
       next: () => link('users'),
