@@ -44,7 +44,7 @@ catalogue! {
         .form(None);
     /// The single-use token has been used.
     TokenUsed(TokenUsed) = row(S::UNAUTHORIZED, "token_used",
-        "The token was used before; request a new one")
+        "The token has already been used; it works only once, and reusing a refresh token revokes its session")
         .rejects_token()
         .form(None);
     /// The code of a second factor is wrong.
@@ -252,9 +252,9 @@ catalogue! {
     EmailDomainNotAllowed(DomainNotAllowed, AddressNotManaged, UnverifiedDomain) = row(S::UNPROCESSABLE_ENTITY, "email_domain_not_allowed",
         "The organization does not accept email addresses of this domain; see its allowedDomains")
         .form(Some("email"));
-    /// The TXT record that verifies a domain was not found.
+    /// The TXT record that verifies a domain was not found, or `autoJoin` was set for an unverified domain.
     DomainNotVerified(DomainNotVerified) = row(S::UNPROCESSABLE_ENTITY, "domain_not_verified",
-        "The TXT record was not found; create it with txtName and txtValue, and try again after some minutes")
+        "The domain is not verified; create its TXT record from txtName and txtValue, wait a few minutes, and verify the domain")
         .form(Some("domain"));
     /// The provider sent no email address, and an account requires one.
     EmailRequired(EmailRequired) = row(S::UNPROCESSABLE_ENTITY, "email_required",

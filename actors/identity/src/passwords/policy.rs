@@ -177,7 +177,7 @@ fn advice(estimate: &zxcvbn::Entropy) -> String {
     match (estimate.score(), warning) {
         (_, Some(warning)) => format!("is too easily guessed: {warning}"),
         (Score::Zero, None) => "is too common".into(),
-        _ => "is too easily guessed: make it longer or less regular".into(),
+        _ => "is too easily guessed: use a longer one, such as several unrelated words".into(),
     }
 }
 

@@ -206,7 +206,7 @@ pub enum Rejection {
     InvitedAddressDiffers,
     /// The resource does not have the version that the client expects.
     PreconditionFailed,
-    /// The TXT record that verifies the domain was not found.
+    /// The TXT record that verifies the domain was not found, or the change needs a verified domain.
     DomainNotVerified,
     /// Another organization of the tenant has verified the domain.
     DomainTaken,
