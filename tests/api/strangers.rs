@@ -71,7 +71,7 @@ async fn a_removed_administrator_does_not_return_by_an_earlier_credential() {
     scim_users(&node, &scim).await.expect_status(401);
     assert!(!Visitor::open(&node, page).await.page.text.contains("Acme"));
     let mail = node.mail_to(&alice.email).await;
-    assert_eq!(mail.subject, "A SCIM token has ended on Janua");
+    assert_eq!(mail.subject, "A SCIM token was revoked on Janua");
     assert!(mail.text.contains("\n\n- Acme: SCIM token revoked\n\n"), "{}", mail.text);
     assert!(audit_log(&alice).await.text.contains("organization.scim_token_revoked"));
 }
@@ -89,7 +89,7 @@ async fn the_organization_of_a_stranger_learns_nothing_about_the_owner_of_an_add
 
     let alice = log_in_by_mail(&node, &stranger.email).await;
     let mails = node.mails_to(&stranger.email).await;
-    let listed = "- Trap: invitation of double@example.com revoked";
+    let listed = "- Trap: invitation for double@example.com revoked";
     assert!(mails.iter().any(|mail| mail.text.contains(listed)), "{mails:?}");
     node.api
         .get(&format!("/organizations/invites/{waiting}"))
@@ -160,11 +160,11 @@ async fn the_page_for_a_new_address_asks_another_browser_for_the_password() {
     let alice = node.register("alice").await;
     let page = request_address(&node, &alice, "new@example.com").await;
     let mut visitor = Visitor::open(&node, &page).await;
-    visitor.expect_text("Enter the password of your account");
+    visitor.expect_text("Enter your password to start using this email address");
     visitor.submit("/ui/verify", &[("password", "Wrong-river-11!")]).await;
     assert_eq!(alice.session.me().await.data()["email"], alice.email);
     visitor.submit("/ui/verify", &[("password", &alice.password)]).await;
-    visitor.expect_heading("Your email address is changed");
+    visitor.expect_heading("Your email address has been changed");
     assert_eq!(alice.session.me().await.data()["email"], "new@example.com");
 }
 

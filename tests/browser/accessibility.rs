@@ -65,7 +65,7 @@ async fn the_pages_have_no_accessibility_violations() {
     node.api.post("/auth/magic-link/send", json!({ "email": alice.email })).await.expect_ok(200);
     browser.open(&link_to(&node, "/ui/magic-link", &alice.email).await).await;
     browser.press("Sign in now").await;
-    browser.expect_text("Have you never set this up?").await;
+    browser.expect_text("Didn’t set up two-step verification?").await;
     has_no_barriers(&browser, "/ui/mfa with an app that may be a stranger's").await;
     browser.confirm("Remove it and sign in").await;
     browser.expect_heading("Choose a new password").await;

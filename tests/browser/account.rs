@@ -65,7 +65,7 @@ async fn a_user_changes_names_phone_number_and_address() {
     let picture = "https://example.com/alice.jpg";
     alice.session.put("/users/me", json!({ "avatar": picture })).await.expect_ok(200);
     visitor.submit(PROFILE, &save("+14155550123")).await;
-    visitor.expect_text("The present image is on another server");
+    visitor.expect_text("The current image is hosted on another site");
     visitor.submit(PROFILE, &[("action", "upload"), ("image", "PHN2Zz4=")]).await;
     visitor.expect_text("id=\"image-fault\">This file cannot be read as an image.");
     assert_eq!(alice.session.me().await.data()["avatar"], picture);
@@ -89,7 +89,7 @@ async fn a_user_changes_names_phone_number_and_address() {
     visitor.expect_text("new@example.com is not confirmed yet.");
     visitor.go_to(&link_to(&node, "/ui/verify", "new@example.com").await).await;
     visitor.submit("/ui/verify", &[]).await;
-    visitor.expect_heading("Your email address is changed");
+    visitor.expect_heading("Your email address has been changed");
     let account = visitor.link(ACCOUNT);
     visitor.go_to(&account).await;
     visitor.expect_text("You are signed in as new@example.com.");
@@ -196,7 +196,7 @@ async fn a_user_links_and_unlinks_a_provider() {
     let mut visitor = sign_in(&node, &alice.email).await;
     open(&mut visitor, IDENTITIES).await;
     links(&mut visitor, &issuer, &claims).await;
-    visitor.expect_text("The provider was linked.");
+    visitor.expect_text("Account linked.");
     open(&mut visitor, IDENTITIES).await;
     visitor.expect_text("other@example.com");
     assert!(!visitor.page.text.contains("Link Acme"));
@@ -241,7 +241,7 @@ async fn a_user_downloads_all_data_and_deletes_the_account() {
     visitor.submit(DATA, &[("currentPassword", NEW), ("confirmation", "DELETE")]).await;
     visitor.expect_text("Incorrect password.");
     visitor.submit(DATA, &[("currentPassword", PASSWORD), ("confirmation", "DELETE")]).await;
-    visitor.expect_heading("Your account is deleted");
+    visitor.expect_heading("Your account has been deleted");
     assert_eq!(visitor.cookie("janua-session"), None);
     alice.guess(PASSWORD).await.expect_error(401, "invalid_credentials");
 }
@@ -311,6 +311,6 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     browser.fill("currentPassword", PASSWORD).await;
     browser.run_script("document.getElementById('confirmation').checked = true").await;
     browser.press("Delete your account").await;
-    browser.expect_heading("Your account is deleted").await;
+    browser.expect_heading("Your account has been deleted").await;
     assert_eq!(browser.console_errors().await, Vec::<String>::new());
 }

@@ -173,7 +173,7 @@ async fn form_errors_are_beside_their_fields_and_other_values_remain() {
     node.register("bob").await;
     visitor.post_form("/ui/sign-up", &[("email", "bob@example.com"), ("password", PASSWORD)]).await;
     assert_eq!(visitor.page.status, 409);
-    visitor.expect_text("An account with this address exists already.");
+    visitor.expect_text("An account with this email address already exists.");
 }
 
 #[tokio::test]
@@ -224,7 +224,7 @@ async fn a_form_of_another_site_is_rejected() {
     for request in refused {
         visitor.receive(request).await;
         assert_eq!(visitor.page.status, 403);
-        visitor.expect_text("This form is too old, or was opened in another browser.");
+        visitor.expect_text("This form has expired, or was opened in another browser.");
         assert_eq!(visitor.cookie("janua-session"), None);
     }
     let without_cookie = node.api.request(Method::POST, "/ui/sign-in").body(body.clone());
@@ -258,7 +258,7 @@ async fn opening_a_mailed_link_does_not_consume_it() {
     reader.page = page;
     reader.post_form("/ui/magic-link", &[]).await;
     assert_eq!(reader.page.status, 401);
-    reader.expect_text("The link was used before.");
+    reader.expect_text("This link has already been used.");
     let mut broken = Visitor::open(&node, "/ui/magic-link?token=ml_1_nonsense").await;
     broken.post_form("/ui/magic-link", &[]).await;
     broken.expect_text("The link is invalid or has expired.");
@@ -279,16 +279,16 @@ async fn a_forgotten_password_is_reset() {
     visitor.post_form("/ui/reset", &[("password", "password1")]).await;
     visitor.expect_text("This password is too easy to guess.");
     visitor.submit("/ui/reset", &[("password", "Eight-loud-rivers-93!")]).await;
-    visitor.expect_heading("Your password is changed");
+    visitor.expect_heading("Your password has been changed");
     alice.session.me().await.expect_error(401, "session_revoked");
     node.api.login(&alice.email, "Eight-loud-rivers-93!").await.expect_ok(200);
     visitor.go_to(&link).await;
-    visitor.expect_text("The link was used before.");
+    visitor.expect_text("This link has already been used.");
     assert!(!visitor.page.text.contains(r#"type="password""#));
     other_tab.post_form("/ui/reset", &[("password", "Nine-loud-rivers-94!")]).await;
-    other_tab.expect_text("The link was used before.");
+    other_tab.expect_text("This link has already been used.");
     visitor.go_to("/ui/reset").await;
-    visitor.expect_heading("The link is not complete");
+    visitor.expect_heading("This link is incomplete");
 }
 
 #[tokio::test]
@@ -300,7 +300,7 @@ async fn an_address_is_verified_on_its_page() {
     visitor.expect_heading("Confirm your email address");
     assert_eq!(alice.session.me().await.data()["emailVerified"], false);
     visitor.submit("/ui/verify", &[("password", PASSWORD)]).await;
-    visitor.expect_heading("Your address is confirmed");
+    visitor.expect_heading("Your email address is confirmed");
     assert_eq!(alice.session.me().await.data()["emailVerified"], true);
 }
 

@@ -106,14 +106,14 @@ async fn mailed_links_keep_their_token_in_the_url_until_its_use() {
     assert!(browser.address().await.contains("token="));
     browser.fill("password", "Eight-loud-rivers-93!").await;
     browser.press("Save the new password").await;
-    browser.expect_heading("Your password is changed").await;
+    browser.expect_heading("Your password has been changed").await;
     assert_eq!(browser.address().await, "/ui/done/reset");
     node.api.login(&alice.email, "Eight-loud-rivers-93!").await.expect_ok(200);
 
     browser.open(&link_to(&node, "/ui/verify", &alice.email).await).await;
     browser.expect_heading("Confirm your email address").await;
     browser.press("Confirm").await;
-    browser.expect_heading("Your address is confirmed").await;
+    browser.expect_heading("Your email address is confirmed").await;
     assert_eq!(browser.console_errors().await, Vec::<String>::new());
 }
 

@@ -17,7 +17,7 @@ const CODE: &str = "member_limit_reached";
 const BACK: &str = "https://app.example.com/auth/callback";
 
 fn expect_full(visitor: &Visitor) {
-    visitor.expect_text("The organization has its maximum number of members.");
+    visitor.expect_text("The organization has reached its member limit.");
     assert_eq!(visitor.page.status, 409);
 }
 

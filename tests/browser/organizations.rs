@@ -60,7 +60,7 @@ async fn a_new_person_registers_on_the_page_of_an_invitation() {
     has_role(&node, email, "admin").await;
 
     browser.open(&link).await;
-    browser.expect_heading("This invitation has ended").await;
+    browser.expect_heading("This invitation is no longer valid").await;
     assert_eq!(browser.console_errors().await, Vec::<String>::new());
 }
 
@@ -154,7 +154,7 @@ async fn an_owner_manages_members_and_invitations() {
     let invite = |email| [("action", "invite"), ("email", email), ("role", "member")];
     for (email, text) in [
         ("carol", "Enter an address such as"),
-        (bob.email.as_str(), "Somebody with this address is a member already."),
+        (bob.email.as_str(), "Someone with this email address is already a member."),
         ("carol@example.com", "Invitation sent to carol@example.com."),
     ] {
         visitor.submit(MEMBERS, &invite(email)).await;
@@ -359,7 +359,7 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
     browser.fill("message", "See acme.example").await;
     browser.press("Send invitation").await;
     browser.expect_text("Addresses invited: 2 of 3.").await;
-    browser.expect_text("The email does not contain your message").await;
+    browser.expect_text("We left your message out of the email").await;
     has_no_barriers(&browser, "the results of several invitations").await;
     for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS, AUDIT] {
         browser.open(&format!("{path}?organization={acme}&user={}", bob.id)).await;

@@ -76,7 +76,7 @@ async fn a_reset_requested_by_an_attacker_does_not_redirect_to_their_application
     stranger.submit("/ui/forgot", &[("email", &alice.email)]).await;
     let mut owner = Visitor::open(&node, &link_to(&node, "/ui/reset", &alice.email).await).await;
     owner.submit("/ui/reset", &[("password", "Eight-loud-rivers-93!")]).await;
-    owner.expect_heading("Your password is changed");
+    owner.expect_heading("Your password has been changed");
     let sign_in = owner.link("/ui/sign-in");
     assert!(!sign_in.contains("strangers") && !sign_in.contains("challenge"), "{sign_in}");
     assert!(sign_in.contains("application="), "{sign_in}");

@@ -38,11 +38,11 @@ async fn an_unverified_user_signs_in_by_link_in_another_browser_and_sets_a_new_p
     browser.open(&link_to(&node, "/ui/magic-link", "alice@example.com").await).await;
     browser.press("Sign in now").await;
     browser.expect_heading("Choose a new password").await;
-    browser.expect_text("Your old password does not work any more").await;
+    browser.expect_text("Your old password no longer works").await;
     browser.fill("password", "password1").await;
     browser.press("Save the new password").await;
     browser.expect_text("This password is too easy to guess.").await;
-    browser.expect_text("Your old password does not work any more").await;
+    browser.expect_text("Your old password no longer works").await;
     browser.fill("password", NEW).await;
     browser.press("Save the new password").await;
     browser.expect_heading("Your account").await;
@@ -123,7 +123,7 @@ async fn an_attackers_second_factor_does_not_lock_out_the_owner() {
     let mut owner = Visitor::open(&node, &sign_in_link(&node, &mallory.email).await).await;
     owner.submit("/ui/magic-link", &[]).await;
     owner.expect_heading("Two-step verification");
-    owner.expect_text("Have you never set this up?");
+    owner.expect_text("Didn’t set up two-step verification?");
     owner.submit("/ui/mfa/disown", &[]).await;
     owner.expect_heading("Choose a new password");
     owner.submit("/ui/continue", &[]).await;
@@ -140,7 +140,7 @@ async fn a_browser_that_is_signed_in_confirms_as_the_owner() {
     alice.expect_heading("Your account");
     alice.go_to(&link_to(&node, "/ui/verify", &email).await).await;
     alice.submit("/ui/verify", &[]).await;
-    alice.expect_heading("Your address is confirmed");
+    alice.expect_heading("Your email address is confirmed");
     assert!(!is_unconfirmed(&node, &email).await);
 }
 
@@ -159,7 +159,7 @@ async fn the_browser_in_which_the_account_was_registered_confirms_as_the_owner()
     let link = link_to(&node, "/ui/verify", email).await;
     alice.go_to(&link).await;
     alice.submit("/ui/verify", &[]).await;
-    alice.expect_heading("Your address is confirmed");
+    alice.expect_heading("Your email address is confirmed");
     assert!(!is_unconfirmed(&node, email).await);
 }
 
@@ -183,7 +183,7 @@ async fn another_browser_returns_to_the_link_after_a_login() {
     alice.go_to(&alice.link("/ui/sign-in")).await;
     alice.submit("/ui/sign-in", &[("email", &email), ("password", PASSWORD)]).await;
     alice.submit("/ui/verify", &[]).await;
-    alice.expect_heading("Your address is confirmed");
+    alice.expect_heading("Your email address is confirmed");
     assert!(!is_unconfirmed(&node, &email).await);
 }
 
@@ -195,7 +195,7 @@ async fn a_changed_address_is_confirmed_and_restored_on_pages() {
     let link = link_to(&node, "/ui/verify", "new@example.com").await;
     let mut reader = Visitor::open(&node, &link).await;
     reader.submit("/ui/verify", &[("password", PASSWORD)]).await;
-    reader.expect_heading("Your email address is changed");
+    reader.expect_heading("Your email address has been changed");
     alice.session.expect_active().await;
     let notice = wait::until("the old address has a notice", async || {
         let link = link_to(&node, "/ui/verify", &alice.email).await;
@@ -203,7 +203,7 @@ async fn a_changed_address_is_confirmed_and_restored_on_pages() {
     });
     let mut owner = Visitor::open(&node, &notice.await).await;
     owner.submit("/ui/verify", &[]).await;
-    owner.expect_heading("The change is undone");
+    owner.expect_heading("The change has been undone");
     alice.session.expect_revoked().await;
     alice.guess(PASSWORD).await.expect_error(401, "invalid_credentials");
 }

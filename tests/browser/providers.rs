@@ -77,7 +77,7 @@ async fn an_existing_account_is_linked_by_its_owner() {
     let unverified = json!({ "sub": "alice-1", "email": owner.email, "email_verified": false });
     let page = wait_until_accepted(&mut visitor, &issuer, &unverified).await;
     visitor.go_to(&page).await;
-    visitor.expect_heading("You have an account already");
+    visitor.expect_heading("You already have an account");
     let link = visitor.link("/ui/sign-in");
     assert!(link.contains("provider=acme"), "{link}");
     visitor.go_to(&link).await;
@@ -88,7 +88,7 @@ async fn an_existing_account_is_linked_by_its_owner() {
     let page = wait_until_accepted(&mut visitor, &issuer, &unverified).await;
     visitor.go_to(&page).await;
     visitor.expect_heading("Your account");
-    visitor.expect_text("The provider was linked.");
+    visitor.expect_text("Account linked.");
     visitor.forget();
     visitor.go_to("/ui/sign-in").await;
     visitor.submit("/ui/provider", &[]).await;

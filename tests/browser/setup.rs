@@ -81,7 +81,7 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
     };
     for (address, text) in [
-        ("http://127.0.0.1:1", "There is no OpenID Connect issuer at this address."),
+        ("http://127.0.0.1:1", "We could not find an OpenID Connect issuer at this URL."),
         (issuer.base(), "Start a test login"),
     ] {
         let fields = connect(address);
@@ -102,14 +102,14 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
     let stranger = json!({ "sub": "b", "email": "bob@bank.example" });
     return_from_provider(&mut visitor, &issuer, &stranger).await;
     visitor.expect_text("bob@bank.example cannot sign in");
-    visitor.expect_text("Without a successful test, the connection stays off");
+    visitor.expect_text("If you finish now, single sign-on stays off");
     visitor.submit(SETUP, &[("action", "test")]).await;
     return_from_provider(&mut visitor, &issuer, &acme.employee("alice")).await;
     visitor.expect_text("alice@acme.example can sign in, with the role member.");
     visitor.submit(SETUP, &[("action", "finish")]).await;
     visitor.expect_heading("Single sign-on is on");
     visitor.go_to(url.strip_prefix(HERE).expect("a page")).await;
-    visitor.expect_heading("This link has ended");
+    visitor.expect_heading("This setup link is no longer valid");
 
     // The address alone leads to the provider now.
     let mut employee = Visitor::open(&node, "/ui/sign-in").await;
@@ -236,7 +236,7 @@ async fn a_guest_links_the_connection_and_signs_in_with_it_on_the_pages() {
     visitor.go_to(&visitor.link("/ui/identities")).await;
     visitor.submit("/ui/link", &[]).await;
     return_from_provider(&mut visitor, &issuer, &claims).await;
-    visitor.expect_text("The provider was linked. acme requires you to sign in");
+    visitor.expect_text("Account linked. acme requires you to sign in");
     visitor.submit("/ui/provider", &[]).await;
     return_from_provider(&mut visitor, &issuer, &claims).await;
     visitor.expect_heading("Signed in to one organization");
@@ -263,5 +263,5 @@ async fn an_invited_person_joins_by_single_sign_on_with_the_role_that_the_page_s
     let administrators = acme.send(Method::GET, "/members?role=admin", Value::Null).await;
     assert!(administrators.text.contains("alice@acme.example"), "{}", administrators.text);
     visitor.go_to(&link).await;
-    visitor.expect_heading("This invitation has ended");
+    visitor.expect_heading("This invitation is no longer valid");
 }

@@ -29,7 +29,7 @@ async fn the_registering_browser_confirms_without_the_password() {
     visitor.go_to(&link).await;
     assert!(!visitor.page.text.contains("name=\"password\""), "{}", visitor.page.text);
     visitor.submit(VERIFY, &[]).await;
-    visitor.expect_heading("Your address is confirmed");
+    visitor.expect_heading("Your email address is confirmed");
     node.api.login(EMAIL, PASSWORD).await.expect_ok(200);
 }
 
@@ -48,7 +48,7 @@ async fn another_browser_confirms_only_with_the_password() {
     assert_eq!(registering.page.status, 403);
     registering.expect_text("Verify your email address to sign in.");
     reader.submit(VERIFY, &[("password", PASSWORD)]).await;
-    reader.expect_heading("Your address is confirmed");
+    reader.expect_heading("Your email address is confirmed");
     registering.submit("/ui/sign-in", &CREDENTIALS).await;
     registering.expect_heading("Your account");
 }

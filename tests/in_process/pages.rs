@@ -82,7 +82,7 @@ async fn a_login_for_a_native_application_names_it() {
     let fields = format!("email=a@example.com&password={PASSWORD}");
     let page = submit(&server, request.header("cookie", "janua-form=f"), &fields).await;
     assert!(page.header("refresh").starts_with("0;url=com.example.app:/cb?code="), "{page:?}");
-    assert!(String::from_utf8_lossy(&page.body).contains("On the way back to com.example.app."));
+    assert!(String::from_utf8_lossy(&page.body).contains("Taking you back to com.example.app."));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -42,7 +42,10 @@ async fn a_proxy_that_replaces_the_host_leads_to_a_page_with_the_cause() {
     let page = visit(&server, "localhost:3000", &path).await;
     assert_eq!(page.status, 421);
     let text = String::from_utf8_lossy(&page.body);
-    assert!(text.contains("replaces the Host header") && text.contains("stylesheet"), "{text}");
+    assert!(
+        text.contains("may be replacing the Host header") && text.contains("stylesheet"),
+        "{text}"
+    );
 
     // A visitor who only repeats a link still arrives.
     assert_eq!(visit(&server, "localhost:3000", first).await.status, 302);

@@ -41,7 +41,7 @@ impl Mail {
 
     /// True for an English notice about a changed login method.
     pub fn is_change_notice(&self) -> bool {
-        self.text.contains("secure your account and contact support")
+        self.text.contains("and contact support immediately")
     }
 
     /// Returns path and query of the link to a hosted page.

@@ -317,14 +317,14 @@ mod tests {
     #[test]
     fn a_duration_is_written_in_its_largest_unit() {
         for (tag, minutes, text) in [
-            ("en", 15, "The link works once, for 15 minutes."),
-            ("en", 60, "for 60 minutes."),
-            ("en", 48 * 60, "for 48 hours."),
-            ("en", 7 * 24 * 60, "for 7 days."),
+            ("en", 15, "The link expires in 15 minutes and can be used only once."),
+            ("en", 60, "in 60 minutes and"),
+            ("en", 48 * 60, "in 48 hours and"),
+            ("en", 7 * 24 * 60, "in 7 days and"),
             ("es", 1, " 1 minuto."),
         ] {
             let t = Settings::default().texts.select([tag]);
-            assert!(validity(&t.mail, minutes * 60_000).ends_with(text), "{text}");
+            assert!(validity(&t.mail, minutes * 60_000).contains(text), "{text}");
         }
     }
 

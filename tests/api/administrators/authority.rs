@@ -48,7 +48,7 @@ async fn a_password_link_ends_with_the_authority_of_its_issuer() {
     expect_ended(link).await;
     Visitor::open(&node, &setup[url::Position::BeforePath..])
         .await
-        .expect_heading("This link has ended");
+        .expect_heading("This setup link is no longer valid");
     node.manage(Method::POST, &links, json!({})).await.expect_ok(201);
 }
 
@@ -78,9 +78,15 @@ async fn the_loss_of_a_role_ends_invitations_and_setup_links_for_good() {
             let grants = json!({ "grants": [grant(next, "default")] });
             operator.send(Method::PATCH, &ada.path(), grants).await.expect_ok(200);
         }
-        Visitor::open(&node, &link).await.expect_heading("This link has ended");
+        Visitor::open(&node, &link).await.expect_heading("This setup link is no longer valid");
     }
-    assert!(!Visitor::open(&node, &other_link).await.page.text.contains("This link has ended"));
+    assert!(
+        !Visitor::open(&node, &other_link)
+            .await
+            .page
+            .text
+            .contains("This setup link is no longer valid")
+    );
     let invitations = operator.get(&format!("{acme}/invites")).await;
     assert_eq!(column(&invitations, "invites", "email"), ["kept@example.com"]);
 }
@@ -104,7 +110,7 @@ async fn a_removal_ends_setup_links_and_lists_the_keys_and_tokens_that_continue(
     let removed = operator.delete(&ada.path()).await.expect_ok(200);
     assert_eq!(column(&removed, "remaining", "type"), ["api_key", "scim_token", "scim_token"]);
     assert_eq!(column(&removed, "remaining", "id")[0], key);
-    Visitor::open(&node, &link).await.expect_heading("This link has ended");
+    Visitor::open(&node, &link).await.expect_heading("This setup link is no longer valid");
     assert!(has_token(&acme).await && has_token(&bank).await);
 }
 

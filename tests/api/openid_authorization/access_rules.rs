@@ -28,7 +28,7 @@ async fn a_refused_user_sees_a_page_and_the_client_an_error() {
     assert!(events.to_string().contains("client.access_denied"), "{events}");
     tab.open(&notes.address(&[])).await;
     tab.decide("allow").await;
-    tab.0.expect_text("may not use Notes");
+    tab.0.expect_text("does not have access to Notes");
     let mut other = tab.clone();
     other.follow_link("/ui/sign-in").await;
     other.0.expect_text("to continue to Notes");

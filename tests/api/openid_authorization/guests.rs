@@ -151,7 +151,7 @@ async fn a_restricted_session_opens_only_an_application_that_admits_its_organiza
     let access = |allow: Value| json!({ "access": { "allow": allow } });
     super::sdk_steps::create_shop(&node, access(json!({ "userIds": [guest.id] }))).await;
     tab.open_shop().await;
-    tab.0.expect_text("may not use Shop");
+    tab.0.expect_text("does not have access to Shop");
     for allow in [json!({ "organizationIds": [acme.id] }), Value::Null] {
         node.manage(Method::PATCH, "/clients/shop", access(allow)).await.expect_ok(200);
         tab.open_shop().await;

@@ -89,7 +89,7 @@ async fn an_invalid_hint_or_address_causes_no_redirect() {
             tab.0.expect_text(match case {
                 0 => "neither an ID token (id_token_hint) nor its client_id",
                 1 | 2 => "invalid ID token (id_token_hint)",
-                _ => "return address",
+                _ => "invalid return URL",
             });
             tab.submit("/ui/logout", &[("decision", "allow")]).await;
         }

@@ -92,10 +92,10 @@ async fn a_hosted_form_refuses_a_rule_that_would_lock_out_its_author() {
     };
     save(("mfaRequired", "1"), 400, "Set up an authenticator app or a passkey first").await;
     save(("allowedIpRanges", "10.0.0.0/8"), 400, "Add your own IP address first: 127.").await;
-    save(("ssoRequired", "1"), 400, "Set up a connection").await;
+    save(("ssoRequired", "1"), 400, "Set up single sign-on and sign in with it").await;
     let issuer = Issuer::start().await;
     acme.connect(&issuer, json!({})).await;
-    save(("ssoRequired", "1"), 400, "Sign in through the connection first").await;
+    save(("ssoRequired", "1"), 400, "First sign in with single sign-on").await;
     save(("allowedIpRanges", "127.0.0.0/8"), 200, "127.0.0.0/8").await;
 
     acme.configure(json!({ "ssoRequired": true })).await;

@@ -63,7 +63,7 @@ async fn an_administrator_sets_up_saml_by_a_link() {
     test_login(&scene, &mut visitor, &connection, misdirected).await;
     visitor.expect_text("audience");
     visitor.expect_text("urn:&#60;script&#62;");
-    visitor.expect_text("Without a successful test, the connection stays off");
+    visitor.expect_text("If you finish now, single sign-on stays off");
     test_login(&scene, &mut visitor, &connection, valid()).await;
     visitor.expect_text("bob@bank.example can sign in, with the role member.");
     visitor.expect_text("costCenter");

@@ -117,5 +117,5 @@ async fn a_setup_link_is_mailed_and_revoked() {
     assert!(page.text.contains("Set up single sign-on"), "{}", page.text);
     acme.send(Method::DELETE, "/setup-links", Value::Null).await.expect_ok(200);
     let page = node.api.get(path).await;
-    assert!(page.text.contains("This link has ended"), "{}", page.text);
+    assert!(page.text.contains("This setup link is no longer valid"), "{}", page.text);
 }

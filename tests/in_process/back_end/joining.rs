@@ -112,7 +112,7 @@ async fn the_rules_of_the_organization_apply() {
     product.join(&ada).await.expect_error(422, "email_domain_not_allowed");
     let owner = Reader::of(&product, "alice").await;
     let page = owner.get(&format!("/ui/organization/domains?organization={}", product.acme)).await;
-    assert!(body(&page).contains("does not accept addresses of this domain"));
+    assert!(body(&page).contains("does not allow email addresses from this domain"));
     let rules = json!({ "allowedDomains": [], "ssoRequired": true });
     product.must("PATCH ~", json!({ "settings": rules })).await;
     product.join(&ada).await.expect_error(403, "sso_required");

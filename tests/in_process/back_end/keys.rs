@@ -51,7 +51,8 @@ impl Product {
     async fn expect_links(&self, [setup, password]: &[String; 2], are_live: bool) {
         let request = Request::get(format!("/ui/setup?token={setup}"));
         let page = send(&self.server.app, request.header("host", "localhost:3000"), "").await;
-        let heading = if are_live { "Set up single sign-on" } else { "This link has ended" };
+        let heading =
+            if are_live { "Set up single sign-on" } else { "This setup link is no longer valid" };
         assert!(
             String::from_utf8_lossy(&page.body).contains(&format!("{heading}</h1>")),
             "{page:?}"

@@ -137,7 +137,7 @@ async fn a_mapping_needs_a_short_name_and_a_role_of_the_organization_below_owner
     for (group, role, text) in [
         ("IT", "owner", "Choose a role from the list."),
         ("IT", teller, "Choose a role from the list."),
-        ("IT", "viewer", "Choose a lower default role."),
+        ("IT", "viewer", "Choose a higher role for the group, or a lower default role."),
         (" ", "admin", "Enter a value."),
         (&long, "admin", "Enter a shorter name."),
     ] {
@@ -150,7 +150,7 @@ async fn a_mapping_needs_a_short_name_and_a_role_of_the_organization_below_owner
     let full: Value = (0..200).map(|number| (number.to_string(), "member")).collect();
     acme.send(Method::PUT, "/role-mapping", json!({ "groups": full })).await;
     staff.submit(SETUP, &map("IT", "admin")).await;
-    staff.expect_text("The list is full.");
+    staff.expect_text("You have reached the maximum number of mappings.");
 }
 
 #[tokio::test]
@@ -173,7 +173,7 @@ async fn an_owner_maps_groups_and_sees_the_failure_of_the_directory() {
 
     owner.submit(GROUPS, &[("action", "set-default-role"), ("defaultRole", "admin")]).await;
     assert_eq!(owner.page.status, 400);
-    owner.expect_text("Choose a lower default role.");
+    owner.expect_text("Choose a higher role for the group, or a lower default role.");
 }
 
 #[tokio::test]
@@ -192,7 +192,7 @@ async fn the_pages_warn_before_the_first_entry_and_then_offer_no_form_for_the_ro
 
     owner.go_to(GROUPS).await;
     for visitor in [&owner, &acme.open_link().await] {
-        visitor.expect_text("Their invitations and access keys can end");
+        visitor.expect_text("Their invitations and access keys will be revoked");
         visitor.expect_text(ANN);
     }
     owner.submit(GROUPS, &map("IT", "admin")).await;

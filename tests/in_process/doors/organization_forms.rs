@@ -48,7 +48,7 @@ async fn the_form_reports_each_address_and_keeps_the_failed_ones() {
     for text in [
         "Addresses invited: 2 of 4.",
         "Enter an address such as",
-        "Somebody with this address is a member already.",
+        "Someone with this email address is already a member.",
         r#"value="viewer" selected"#,
     ] {
         owner.expect_text(text);
@@ -93,7 +93,7 @@ async fn the_form_warns_of_too_few_seats_and_invites_nobody_without_one() {
     let (acme, mut owner) = open_members(&scene).await;
     scene.manage(Method::PATCH, &acme, json!({ "maxMembers": 3 })).await;
     invite(&mut owner, &addresses(2)).await;
-    owner.expect_text("Free seats: 1.");
+    owner.expect_text("Seats available: 1.");
     scene.manage(Method::PATCH, &acme, json!({ "maxMembers": 2 })).await;
     invite(&mut owner, "a@example.com b@example.com").await;
     owner.expect_text("Addresses invited: 0 of 2.");
@@ -151,7 +151,7 @@ async fn the_page_of_a_member_explains_a_removal_and_asks_for_a_confirmation() {
 
     for (user, is_provisioned) in [(ann["id"].as_str().unwrap(), true), (bob.as_str(), false)] {
         owner.go_to(&format!("{MEMBER}?user={user}")).await;
-        owner.expect_text("cannot join again by single sign-on until they are invited");
+        owner.expect_text("cannot rejoin with single sign-on until they are invited");
         assert_eq!(owner.page.text.contains("can add them again"), is_provisioned);
         assert!(needs_confirmation(&owner, "transfer") && needs_confirmation(&owner, "remove"));
         assert!(!needs_confirmation(&owner, "save"));

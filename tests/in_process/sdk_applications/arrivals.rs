@@ -69,7 +69,9 @@ async fn accepting_replaces_one_click_for_its_browser_origin_and_organization() 
     let mut copy = browser.clone();
     expect_arrival(&shop, &mut browser, &acme).await;
     assert!(needs_click(&mut copy, CALLBACK, &acme).await);
-    assert!(browser.text(&format!("/ui/invitation?token={token}")).await.contains("has ended"));
+    assert!(
+        browser.text(&format!("/ui/invitation?token={token}")).await.contains("is no longer valid")
+    );
     assert!(needs_click(&mut browser, CALLBACK, &acme).await);
 }
 
@@ -82,7 +84,10 @@ async fn an_arrival_lasts_a_minute_and_passes_no_rule() {
     let acme = found(&server, "Acme").await;
     data(&invite(&server, &acme, BOB, None).await);
     let (mut browser, _) = join(&server, BOB).await;
-    expect_denial(&start_login(&mut browser.clone(), CALLBACK, &acme).await, "may not use Shop");
+    expect_denial(
+        &start_login(&mut browser.clone(), CALLBACK, &acme).await,
+        "does not have access to Shop",
+    );
     shop.change(json!({ "access": { "allow": null, "mfa": "required" } })).await;
     let step = start_login(&mut browser.clone(), CALLBACK, &acme).await;
     assert!(html(&step).contains("/ui/authenticator"), "{step:?}");

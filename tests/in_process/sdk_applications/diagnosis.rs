@@ -147,7 +147,7 @@ fn outcome(page: &TestResponse) -> Option<&'static str> {
     let known = [
         ("is not available at the moment", "client_disabled"),
         ("unknown or disabled", "client_disabled"),
-        ("may not use", "access_denied"),
+        ("does not have access to", "access_denied"),
         ("Verify your email", "email_not_verified"),
         ("Two-step verification required", "mfa_required"),
         ("Passkey required", "mfa_required"),

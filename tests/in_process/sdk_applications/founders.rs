@@ -76,7 +76,7 @@ async fn single_sign_on_and_scim_wait_for_the_verification_of_the_owner() {
     }
 
     let mut browser = signed_in(&server, BOB).await;
-    let warning = "can end early";
+    let warning = "may revoke the invitations that you have sent";
     for page in ["members", "roles", "settings"] {
         assert!(
             browser.text(&format!("/ui/organization/{page}")).await.contains(warning),

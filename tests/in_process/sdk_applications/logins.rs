@@ -53,7 +53,7 @@ async fn the_callback_wins_over_the_list_in_every_spelling_and_while_disabled() 
     let shop = Shop::create(&server, json!({ "access": { "allow": {} } })).await;
     let mut browser = signed_in(&server, ALICE).await;
     for spelling in [CALLBACK, "HTTPS://Shop.example.com:443/auth/x/../callback"] {
-        expect_denial(&go_on(&mut browser, spelling).await, "may not use Shop");
+        expect_denial(&go_on(&mut browser, spelling).await, "does not have access to Shop");
     }
     shop.change(json!({ "access": null, "enabled": false })).await;
     expect_denial(&go_on(&mut browser, CALLBACK).await, "Shop is not available");

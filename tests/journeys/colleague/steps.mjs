@@ -36,7 +36,7 @@ async function openDomain(owner, url) {
   await publishRecord(await copy(owner, 'Record name'), await copy(owner, 'Record value'));
   await owner.click('button', 'Verify domain');
   await owner.click('button', 'Let colleagues join');
-  await owner.reads('Anyone with a confirmed address');
+  await owner.reads('Anyone with a verified email address');
 }
 
 async function join(colleague, url) {
@@ -49,7 +49,7 @@ async function join(colleague, url) {
   assert.equal(await colleague.page.getByText(/Northwind/).count(), 0, 'his address is not verified yet');
   await colleague.openMail('/verify');
   await colleague.click('button', 'Confirm');
-  await colleague.sees('Your address is confirmed');
+  await colleague.sees('Your email address is confirmed');
   await colleague.page.getByText('Continue to').click();
   await colleague.sees('Join an organization');
   await colleague.click('button', 'Join Northwind');

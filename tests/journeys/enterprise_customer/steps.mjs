@@ -110,7 +110,7 @@ async function foundCompany(scene) {
   await founder.openMail('/verify');
   await founder.sees('Confirm your email address');
   await founder.click('button', 'Confirm');
-  await founder.sees('Your address is confirmed');
+  await founder.sees('Your email address is confirmed');
   await founder.page.getByText('Continue to').click();
   await founder.isIn(url, 'Northwind');
   await openOrganization(scene, 'Settings');
@@ -190,7 +190,7 @@ async function replaceLeaver(scene, directory) {
   const { founder, employee, successor, support } = scene;
   assert.equal(await directory.create(successor), 409);
   await signIn(scene, successor);
-  await successor.reads('maximum number of members');
+  await successor.reads('has reached its member limit');
   await openOrganization(scene, 'Members');
   await founder.reads('2 of 2');
 

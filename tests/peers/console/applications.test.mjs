@@ -114,7 +114,7 @@ test('restrict it to a group', async () => {
   await ada.getByText('Hello ada@example.com').waitFor();
   await ada.close();
   const bob = await signIn('bob@example.com');
-  await bob.getByText('This account may not use Shop.').waitFor();
+  await bob.getByText('This account does not have access to Shop.').waitFor();
   await bob.close();
 });
 

@@ -129,7 +129,7 @@ for (const hasScripts of [true, false]) {
     assert.equal(await account(), email);
     await page.locator('#password').fill(NEW_PASSWORD);
     await press('Save the new password');
-    await stay('Your password is changed');
+    await stay('Your password has been changed');
     assert.doesNotMatch(page.url(), /token/);
   });
 

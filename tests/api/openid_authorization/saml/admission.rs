@@ -23,7 +23,7 @@ async fn a_visitor_who_is_not_admitted_receives_nothing_signed() {
     assert_eq!(wiki.count_events("client.access_denied").await, 1);
     wiki.tab.request_login("").await;
     wiki.tab.decide("allow").await;
-    wiki.tab.0.expect_text("may not use Wiki");
+    wiki.tab.0.expect_text("does not have access to Wiki");
     wiki.tab.decide("deny").await;
     wiki.tab.expect_refusal("RequestDenied");
     assert_eq!(wiki.count_events("client.authorized").await, 0);
