@@ -2,6 +2,7 @@
 //!
 //! Decision: no CSV library reads these files. Firebase quotes a name only if it has a comma, and escapes no quote. It
 //! quotes neither picture URLs nor the JSON of custom attributes. A user can therefore add cells, or hide some in quotes.
+//! A library would trust the result, so a crafted name could set the columns after it, such as `disabled`.
 //!
 //! Invariant: the end of a row is found without regard to quotes. Otherwise a user with one `"` in their name
 //! would swallow the rows of the users after them.

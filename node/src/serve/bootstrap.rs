@@ -35,8 +35,10 @@ use crate::error::{Error, failed};
 
 /// File in the data directory with the name of the tenant to which this node has applied a document.
 ///
-/// Decision: the node records this locally, instead of checking whether the tenant has a document. If the
-/// configuration file cannot be parsed, the node does not know which tenant to check.
+/// A faulty document stops a node that lacks this file, because the tenant may still have its open defaults.
+///
+/// Decision: the node records this locally, instead of checking whether the tenant has a document. The
+/// document names its tenant, so with one that cannot be parsed, the node would not know which to check.
 const APPLIED_ONCE: &str = "configuration-applied";
 
 /// Maximum time for which clients wait for a later document. One tenant without a quorum must not keep out the others.

@@ -126,9 +126,9 @@ impl Organizations<'_> {
         let request = SessionRequest { session: &session, address: Some(address), now };
         if let Some(named) = named {
             return Ok(match find(&view, named)? {
-                // Invariant: a login URL cannot select a hidden membership, which dates from before the
-                // user's first login by email. An attacker may have added the account to their organization
-                // then, and could send such a URL to make the user work there.
+                // Invariant: a login URL cannot select a membership from before the user's first login
+                // by email. An attacker may have registered the account and joined it to their own
+                // organization. With such a URL, they could make the user enter confidential data there.
                 Some(id) if view.default_organization(user, Some(id))? == Some(id) => {
                     apply_rules(&view, id, &account, request, true)?
                 }

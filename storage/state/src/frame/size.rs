@@ -1,7 +1,8 @@
 //! Size of a log entry. All tenants of a shard wait while an entry is applied.
 //!
 //! Invariant: one entry changes at most [`MAX_CHANGES`] records and events. An event counts once, with its indexes.
-//! It reads at most [`MAX_READ_BYTES`], and returns at most [`MAX_REPLY_BYTES`].
+//! It reads at most [`MAX_READ_BYTES`], and returns at most [`MAX_REPLY_BYTES`]. Otherwise the deletion of one
+//! large organization could delay the logins of all these tenants for seconds.
 //!
 //! A command that must succeed has no loop without a limit. It works while [`ApplyContext::has_room`] is true, and leaves
 //! the rest to a [background job](crate::frame::job).
