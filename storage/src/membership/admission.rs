@@ -10,6 +10,7 @@ use janua_state::cluster::{Join, Node, NodeState};
 use janua_state::frame::command::Rejection;
 
 use super::control::{ControlResponse, Joined};
+use super::monitor::tolerated_failures;
 use super::node_identity::hex;
 use super::{Inner, ProposalError, read_registry};
 
@@ -50,21 +51,34 @@ impl Inner {
         }
     }
 
-    /// Returns the reason for rejecting a new node, if the node of the same name is running.
+    /// Returns the response for a new node that cannot take the name of a member now.
     ///
     /// Invariant: a node that still responds is never replaced. Otherwise a second machine with the same
     /// `node.name` would remove a working member before it has any data itself, and both would be out of
     /// service.
-    async fn running_namesake(&self, join: &Join) -> Option<String> {
+    ///
+    /// Invariant: neither is a voter of a shard without a quorum. A replaced node can never return, so only
+    /// a recovery could revive that shard, and it loses sessions. The new node waits for that decision.
+    async fn protect_namesake(&self, join: &Join) -> Option<ControlResponse> {
         let nodes = self.nodes().unwrap_or_default();
         let is_namesake = |node: &&Node| node.name == join.name && node.ticket != Some(join.ticket);
         let Node { id, name, cluster_address, .. } = nodes.iter().find(is_namesake)?;
-        let responds = *id == self.me() || self.link.connect(*id, Channel::Control).await.is_ok();
-        responds.then(|| {
-            format!(
+        if *id == self.me() || self.link.connect(*id, Channel::Control).await.is_ok() {
+            return Some(ControlResponse::Rejected(format!(
                 "node {id} ({name}) is running at {cluster_address}: give this node another \
                  node.name"
-            )
+            )));
+        }
+        let is_needed = self.shards.iter().any(|shard| {
+            let voters = self.voters(shard, &nodes);
+            voters.iter().any(|set| set.contains(id))
+                && tolerated_failures(&voters, |node| self.link.is_up(node)).is_none()
+        });
+        (join.replace && is_needed).then(|| {
+            ControlResponse::Unavailable(format!(
+                "{name} cannot be replaced while one of its shards has no quorum: start an unreachable node \
+                 that still has its data, or run `janua cluster recover`"
+            ))
         })
     }
 
@@ -89,8 +103,8 @@ impl Inner {
         if let Some(problem) = too_old() {
             return ControlResponse::Rejected(problem.to_string());
         }
-        if let Some(running) = self.running_namesake(&join).await {
-            return ControlResponse::Rejected(running);
+        if let Some(response) = self.protect_namesake(&join).await {
+            return response;
         }
         if let Err(problem) = self.link.check_joining_node(&join.cluster_address).await {
             return ControlResponse::Unavailable(problem);

@@ -228,6 +228,34 @@ async fn the_remaining_nodes_serve_after_a_restart_and_only_the_right_list_is_ac
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
+async fn a_replacement_waits_while_the_old_node_could_restore_a_quorum() {
+    let mut scene = Scene::of(4).await;
+    let lost = scene.pair(false);
+    let member = scene.kill(&lost)[0];
+    let setup = scene.cluster.next_node();
+    let cluster = &scene.cluster;
+    let affected = scene.tenants.iter().find(|tenant| !scene.has_quorum(tenant.shard, &lost));
+    let affected = affected.expect("a tenant without a quorum");
+    wait::until("the quorum is lost", async || {
+        (affected.me(cluster.node(member)).await.status == 503).then_some(())
+    })
+    .await;
+
+    let replacement = setup
+        .with("node.name", format!("node-{}", lost[0]))
+        .with("cluster.join", &cluster.addresses()[member - 1])
+        .with_flag("--replace")
+        .start_unobserved();
+    replacement.log.wait_for("cannot be replaced while one of its shards has no quorum").await;
+
+    // With the other node, the shards have a quorum again, so the replacement costs no session.
+    cluster.node(lost[1]).restart().await;
+    replacement.wait_until_ready().await;
+    affected.me(&replacement).await.expect_ok(200);
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
 async fn a_recovery_is_completed_although_its_node_is_killed_at_each_step() {
     let scene = Scene::of(4).await;
     let cluster = &scene.cluster;
