@@ -192,6 +192,12 @@ async fn one_invitation_adds_two_nodes_with_the_settings_of_the_cluster() {
     for of_first in [invited.stderr, janua(first, "cluster status").run().await.stdout] {
         assert!(of_first.contains("advice: node-1 cannot be replaced"), "{of_first}");
     }
+    // A later invitation also works after the first node is gone.
+    let fourth = tempdir().unwrap();
+    let invited = succeed(first, "cluster invite").await.stdout;
+    succeed(fourth.path(), invited.strip_prefix("janua ").unwrap()).await;
+    let members = settings(fourth.path()).await["cluster"]["join"].clone();
+    assert_eq!(members.as_array().map(Vec::len), Some(3), "{members}");
     // At least two of these requests are forwarded.
     for (number, home) in homes.iter().enumerate() {
         succeed(home.path(), &format!("group create group-{number}")).await;

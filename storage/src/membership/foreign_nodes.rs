@@ -20,6 +20,9 @@ use super::Inner;
 
 const INTERVAL: Duration = Duration::from_secs(10);
 
+const KEEP_ONE: &str = "keep one cluster, and stop the other nodes or let them join it with empty data \
+                        directories; or correct cluster.join";
+
 /// Runs until it is aborted.
 pub async fn run(inner: Arc<Inner>) {
     let mut rounds = interval(INTERVAL);
@@ -43,30 +46,29 @@ impl Inner {
         let probes: Vec<_> = addresses.iter().map(|address| self.probe(address)).collect();
         let reasons = join_all(probes).await;
         let found = addresses.iter().zip(reasons).filter_map(|(address, reason)| {
-            let place = if address == seed { seed.to_owned() } else { format!("{seed} ({address})") };
-            Some(format!(
-                "the node at {place} in cluster.join {}: keep one cluster, and stop the other nodes or let them \
-                 join it with empty data directories; or correct cluster.join",
-                reason?
-            ))
+            let place =
+                if address == seed { seed.to_owned() } else { format!("{seed} ({address})") };
+            Some(format!("the node at {place} in cluster.join {}", reason?))
         });
         found.collect()
     }
 
-    /// Returns the reason why the node at an address is foreign, if it is.
-    async fn probe(&self, address: &str) -> Option<&'static str> {
+    /// Returns the reason why the node at an address is foreign, and the remedy.
+    async fn probe(&self, address: &str) -> Option<String> {
         let secrets = self.secrets.lock().clone();
         let identity = Identity::new(&secrets, 0, self.link.clock().system_time()).ok()?;
         let hello = Hello { run: self.link.run(), ..Hello::default() };
         match link::connect(&identity, address, Channel::Control, hello).await {
             Ok((_, theirs)) if theirs.cluster != self.link.cluster() => {
-                Some("belongs to another cluster")
+                Some(format!("belongs to another cluster: {KEEP_ONE}"))
             }
-            Ok((_, theirs)) => {
-                (!self.is_other_member(theirs.from)).then_some("is no member of this cluster")
+            Ok((_, theirs)) if self.link.is_removed(theirs.from) => {
+                Some("was removed from this cluster: stop it".into())
             }
+            Ok((_, theirs)) => (!self.is_other_member(theirs.from))
+                .then(|| format!("is no member of this cluster: {KEEP_ONE}")),
             Err(error) => (Rejected::reason(&error) == Some(&Refusal::OtherSecret))
-                .then_some("has another cluster.secret"),
+                .then(|| format!("has another cluster.secret: {KEEP_ONE}")),
         }
     }
 
@@ -74,6 +76,6 @@ impl Inner {
         // A replica that is behind may lack the record of a new node.
         let is_unknown = self.shards.shard(ShardId(0)).has_caught_up()
             && self.nodes().is_ok_and(|nodes| nodes.iter().all(|node| node.id != id));
-        id != self.me() && !self.link.is_removed(id) && !is_unknown
+        id != self.me() && !is_unknown
     }
 }

@@ -46,6 +46,10 @@ const CREATION_PAUSE: Duration = Duration::from_millis(500);
 const NO_CLUSTER: &str = "no node in cluster.join belongs to a cluster: run `janua cluster init` on one \
                           of the nodes to create it";
 
+/// Remedy if nobody responds, for example because the inviting node has been replaced since.
+const NO_ANSWER: &str = "no node in cluster.join answers: start one, open the cluster port, or list the \
+                         addresses of running members there";
+
 /// Results of one round through the members.
 #[derive(Default)]
 struct Round {
@@ -144,7 +148,10 @@ async fn send_to_members(
         if (round.is_awaited || round.own > 0) && !exists {
             round.report(Source::Member, NO_CLUSTER.into());
         }
-        let (_, problem) = round.problem;
+        let problem = match round.problem {
+            (Source::Network, problem) if rank.is_none() => format!("{problem}; {NO_ANSWER}"),
+            (_, problem) => problem,
+        };
         if logged.as_ref() != Some(&problem) {
             tracing::warn!(problem, "waiting to join a cluster");
             logged = Some(problem);

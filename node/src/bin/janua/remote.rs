@@ -234,7 +234,7 @@ impl Remote {
             return self.client(&format!("http://127.0.0.1:{}", access.port), token);
         }
         let token = token.ok_or(Failure::Usage(format!(
-            "no node runs in the data directory {}, it is embedded in another program, or you may not open it: start it, use sudo or --config, or {help}. \
+            "no node runs in the data directory {}, it still waits to join a cluster, it is embedded in another program, or you may not open it: start it, use sudo or --config, or {help}. \
              For a development server elsewhere, add --data-dir with the path of its data-dev",
             config.node.data_dir.display()
         )))?;

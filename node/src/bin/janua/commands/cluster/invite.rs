@@ -3,6 +3,7 @@
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use janua::config;
+use janua_storage::membership::node_identity::NodeIdentity;
 use serde_json::json;
 use toml::Table;
 
@@ -27,7 +28,14 @@ pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     let cluster = &config.cluster;
     let listen = config.cluster.listen;
     let mut members = vec![cluster.advertise.clone().unwrap_or_else(|| listen.to_string())];
-    members.extend(cluster.join.iter().cloned());
+    // The nodes in this node's own file may have been replaced since it was written.
+    let identity = NodeIdentity::read(&config.node.data_dir).map_err(failed)?;
+    let peers = identity.into_iter().flat_map(|identity| identity.peers.into_values());
+    for address in cluster.join.iter().cloned().chain(peers) {
+        if !members.contains(&address) {
+            members.push(address);
+        }
+    }
     given.retain(|key, _| !OWN_KEYS.iter().any(|own| key.starts_with(own)));
     given.insert("cluster.join".into(), members.into());
     given.insert("cluster.secret".into(), super::secret(&config)?.expose().into());

@@ -80,7 +80,9 @@ pub fn run(command: &Removal) -> Result<(), Failure> {
         }
         sleep(CHECK);
     }
-    let text = format!("Node {node} has left the cluster. Stop it now.\n");
+    let text = format!(
+        "Node {node} has left the cluster. Stop it if it still runs, and update cluster.join on the other nodes.\n"
+    );
     print_result(*json, &json!({ "event": "nodeRemoved", "node": id }), &text)
 }
 

@@ -8,6 +8,10 @@ const RECOVERY: &str = "Start the unreachable nodes again; the cluster then reco
     If they are lost for good, run `janua cluster recover` on a remaining node, with its configuration.\n\
     It reports what would be lost. See \"Recovery from a lost quorum\" in docs/operations/recovery.md.\n";
 
+const RECOVERY_WITH_ALL_NODES: &str = "Follow the warnings above, if there are any. If removed nodes held these \
+    shards, run `janua cluster recover`.\n\
+    It reports what would be lost. See \"Recovery from a lost quorum\" in docs/operations/recovery.md.\n";
+
 /// Describes a response of `GET /admin/cluster` in one line, followed by its warnings and advice.
 pub fn verdict(status: &Status, now: Timestamp) -> String {
     let lost = status.nodes.iter().filter(|node| !node.reachable);
@@ -44,8 +48,12 @@ fn next_step(node: &Node, repair_after: Option<u32>) -> Option<String> {
     let repair = repair_after
         .map(|seconds| format!(" After {seconds} s, spare nodes receive its replicas."));
     let repair = repair.unwrap_or_default();
-    (!node.reachable)
-        .then(|| format!("Start {name} again, or run `janua cluster remove {name}` if it is lost for good.{repair}\n"))
+    (!node.reachable).then(|| {
+        format!(
+            "Start {name} again, or run `janua cluster remove {name}` if it is lost for good.{repair}\n\
+             A new node with the same node.name takes its place with `janua serve --replace`.\n"
+        )
+    })
 }
 
 /// Describes a response of `GET /health/cluster` in which a shard has no quorum.
@@ -55,9 +63,12 @@ pub fn lost_quorum(view: &View, warnings: &[String], now: Timestamp) -> String {
     let own = own.map_or("the contacted node", |node| &node.name);
     let lost = view.nodes.iter().filter(|node| !node.reachable);
     let lost: Vec<_> = lost.map(|node| absence(&node.name, node.last_seen_at, now)).collect();
+    let (cause, remedy) = match lost.as_slice() {
+        [] => ("all nodes answer".to_owned(), RECOVERY_WITH_ALL_NODES),
+        lost => (lost.join("; "), RECOVERY),
+    };
     format!(
-        "unavailable: quorum lost; {}\nShards without a quorum, as seen from {own}: {}\n{}\n{RECOVERY}",
-        lost.join("; "),
+        "unavailable: quorum lost; {cause}\nShards without a quorum, as seen from {own}: {}\n{}\n{remedy}",
         shards.join(" "),
         describe_warnings(warnings)
     )
@@ -87,7 +98,16 @@ mod tests {
             ..Status::default()
         };
         let expected = "degraded: node-3 unreachable for 70 s; tolerates 0 failures\nwarning: a problem\n\
-            Start node-3 again, or run `janua cluster remove node-3` if it is lost for good.\n";
+            Start node-3 again, or run `janua cluster remove node-3` if it is lost for good.\n\
+            A new node with the same node.name takes its place with `janua serve --replace`.\n";
         assert_eq!(verdict(&status, Timestamp::from_unix_ms(80_000)), expected);
+    }
+
+    #[test]
+    fn a_lost_quorum_without_an_unreachable_node_gives_no_advice_to_start_one() {
+        let view = View { node: 1, nodes: Vec::new(), shards_without_quorum: vec![2] };
+        let text = lost_quorum(&view, &[], Timestamp::from_unix_ms(0));
+        assert!(text.starts_with("unavailable: quorum lost; all nodes answer\n"), "{text}");
+        assert!(text.contains("janua cluster recover") && !text.contains("Start"), "{text}");
     }
 }
