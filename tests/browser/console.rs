@@ -28,6 +28,12 @@ fn the_documentation_is_searchable_and_accessible() {
 }
 
 #[test]
+#[ignore = "needs Chromium and Node.js"]
+fn the_interactive_reference_sends_requests_and_is_accessible() {
+    pass("interactive-reference.test.mjs");
+}
+
+#[test]
 #[ignore = "needs Node.js"]
 fn the_search_of_the_documentation_answers_questions() {
     script::pass("console", "search.test.mjs");

@@ -62,6 +62,7 @@ pub fn capability() -> Capability {
             .describes("A file of the interactive documentation")
             .sends(StatusCode::OK, "text/css", plain_text)
             .sends(StatusCode::OK, "text/javascript", plain_text)
+            .sends(StatusCode::OK, "image/svg+xml", plain_text)
             .answers(StatusCode::NOT_MODIFIED)
             .errors(&[Code::ResourceNotFound]),
     ])
@@ -150,7 +151,8 @@ async fn postman(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn docs(call: Call, _: Empty) -> Result<Raw, Error> {
     let files = swagger_ui().await?;
-    let page = if call.app.settings.separate_admin { &files.page } else { &files.page_with_links };
+    let has_console = !call.app.settings.separate_admin;
+    let page = if has_console { &files.page } else { &files.page_without_console };
     let mut response = page.respond(&call.headers);
     response
         .headers_mut()
@@ -160,55 +162,38 @@ async fn docs(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn docs_file(call: Call, _: Empty) -> Result<Raw, Error> {
     let files = swagger_ui().await?;
-    let file = match call.parameters.get("file") {
-        Some("swagger-ui.css") => &files.style,
-        Some("swagger-ui-bundle.js") => &files.script,
-        Some("start.js") => &files.start,
-        _ => return Err(Error::not_found()),
-    };
+    let name = call.parameters.get("file");
+    let found = files.assets.iter().find(|(known, _)| Some(*known) == name);
+    let (_, file) = found.ok_or_else(Error::not_found)?;
     Ok(Raw(file.respond(&call.headers)))
 }
 
 /// Content security policy of the documentation page. All content comes from this server and
-/// nothing is inline, so the page works offline and runs no third-party code. Swagger UI draws its
-/// icons from `data:` images.
+/// nothing is inline, so the page works offline and runs no third-party code. Swagger UI shows an
+/// image in a response through a `blob:` URL.
 const PAGE_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
-    img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; \
+    img-src 'self' blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'";
 
-const PAGE: &str = r#"<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>Janua API</title>
-<link rel="icon" href="data:,">
-<link rel="stylesheet" href="docs/swagger-ui.css">
-</head>
-<body>
-<div id="docs"></div>
-<script src="docs/swagger-ui-bundle.js"></script>
-<script src="docs/start.js"></script>
-</body>
-</html>
-"#;
+const PAGE: &str = include_str!("docs/page.html");
 
-/// Links to the documentation. Only a listener that serves the console has it.
-const LINKS: &str = r#"<body>
-<nav class="swagger-ui"><p class="wrapper">
-<a href="console/docs/">Documentation</a> ·
-<a href="console/docs/reference/rest/index.html">REST reference with search</a>
-</p></nav>"#;
-
-const START: &str = include_str!("docs.js");
+/// Name, media type and content of the files that the page loads, apart from Swagger UI's script.
+/// Three are those of the documentation site, so that both have the same look. They are served
+/// here too, because a listener without the console does not have that site.
+const ASSETS: [(&str, &str, &str); 5] = [
+    ("start.js", "text/javascript", include_str!("docs/start.js")),
+    ("swagger-ui.css", "text/css", include_str!("docs/swagger-ui.css")),
+    ("style.css", "text/css", include_str!("../../console/documentation/style.css")),
+    ("scheme.js", "text/javascript", include_str!("../../console/documentation/scheme.js")),
+    ("icon.svg", "image/svg+xml", include_str!("../../console/assets/icon.svg")),
+];
 
 /// The files of the interactive documentation.
 struct SwaggerUi {
     page: Document,
-    page_with_links: Document,
-    start: Document,
-    style: Document,
-    script: Document,
+    /// The page without the lines that link to the console or its documentation site.
+    page_without_console: Document,
+    assets: Vec<(&'static str, Document)>,
 }
 
 /// Returns the files. They are compressed on the first call, on a blocking thread.
@@ -221,16 +206,14 @@ async fn swagger_ui() -> Result<&'static SwaggerUi, Error> {
 
 impl SwaggerUi {
     fn new() -> Self {
-        Self {
-            page: Document::new("text/html; charset=utf-8", Bytes::from_static(PAGE.as_bytes())),
-            page_with_links: Document::new(
-                "text/html; charset=utf-8",
-                PAGE.replace("<body>", LINKS).into(),
-            ),
-            start: Document::new("text/javascript", Bytes::from_static(START.as_bytes())),
-            style: Document::new("text/css", asset("swagger-ui.css")),
-            script: Document::new("text/javascript", asset("swagger-ui-bundle.js")),
+        let html = |text: String| Document::new("text/html; charset=utf-8", text.into());
+        let lines = PAGE.split_inclusive('\n').filter(|line| !line.contains("href=\"console/"));
+        let script = Document::new("text/javascript", asset("swagger-ui-bundle.js"));
+        let mut assets = vec![("swagger-ui-bundle.js", script)];
+        for (name, media_type, content) in ASSETS {
+            assets.push((name, Document::new(media_type, Bytes::from_static(content.as_bytes()))));
         }
+        Self { page: html(PAGE.to_owned()), page_without_console: html(lines.collect()), assets }
     }
 }
 

@@ -55,14 +55,6 @@ function revealCurrentPage() {
   if (top > contents.clientHeight - 80) contents.scrollTop = top - contents.clientHeight / 2;
 }
 
-function switchScheme() {
-  const { dataset } = document.documentElement;
-  const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
-  const next = (dataset.scheme || system) === 'dark' ? 'light' : 'dark';
-  dataset.scheme = next === system ? '' : next;
-  localStorage.setItem('janua.scheme', dataset.scheme);
-}
-
 const blocks = document.querySelectorAll('pre > code');
 blocks.forEach(addCopyButton);
 if (blocks.length > 0) highlight(blocks);
@@ -79,5 +71,4 @@ for (const image of document.querySelectorAll('article img:not(a img)')) {
 
 revealCurrentPage();
 document.querySelector('.contents').addEventListener('toggle', revealCurrentPage);
-document.querySelector('button.scheme').onclick = switchScheme;
 addEventListener('scroll', followOutline, { passive: true });
