@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use janua_tests::endpoints;
 use janua_tests::node::{answer, client};
 use janua_tests::users::PASSWORD;
-use janua_tests::{Node, Response};
+use janua_tests::{Node, Response, script};
 use reqwest::{Method, Version};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -190,6 +190,15 @@ async fn the_documents_work_without_the_internet() {
         assert_eq!(file.status, 200, "{source}");
         assert!(!file.text.is_empty(), "{source}");
     }
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js"]
+async fn newman_runs_the_postman_collection_from_registration_to_logout() {
+    let node = Node::start().await;
+    let keys = node.keys();
+    let url = node.api.base();
+    script::pass_with("postman", "collection.test.mjs", &[&url, &keys.secret, &keys.operator]);
 }
 
 #[tokio::test]

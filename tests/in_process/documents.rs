@@ -356,3 +356,33 @@ async fn a_node_serves_its_documentation_as_markdown() {
     assert_eq!(page.header("content-type"), "text/markdown; charset=utf-8");
     assert!(String::from_utf8_lossy(&page.body).contains("](project/ARCHITECTURE.md)"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_postman_collection_has_each_body_with_its_media_type() {
+    let server = TestServer::new().await;
+    let document = openapi(&server).await;
+    let collection = send(&server.app, Request::get("/postman/collection.json"), "").await.json();
+    let folders = collection["item"].as_array().unwrap();
+    let items: Vec<_> =
+        folders.iter().flat_map(|folder| folder["item"].as_array().unwrap()).collect();
+    let mut media_types = BTreeSet::new();
+    for (path, methods) in document["paths"].as_object().unwrap() {
+        let url = "{{baseUrl}}".to_owned() + &path.replace('{', ":").replace('}', "");
+        for (method, operation) in methods.as_object().unwrap() {
+            let Some(content) = operation["requestBody"]["content"].as_object() else { continue };
+            let method = method.to_uppercase();
+            let mut requests = items.iter().map(|item| &item["request"]);
+            let request =
+                requests.rfind(|one| one["method"] == method && one["url"]["raw"] == url).unwrap();
+            let headers = request["header"].as_array().unwrap();
+            let header = headers.iter().find(|header| header["key"] == "Content-Type");
+            let media_type = header.and_then(|header| header["value"].as_str()).unwrap_or_default();
+            assert!(content.contains_key(media_type), "{method} {path}: {request}");
+            let body = &request["body"];
+            let is_json = body["raw"].as_str().is_some_and(|raw| raw.starts_with('{'));
+            assert!(is_json || body["urlencoded"][0].is_object(), "{method} {path}: {body}");
+            media_types.insert(media_type);
+        }
+    }
+    assert!(media_types.len() >= 4, "JSON, SCIM, lines and forms: {media_types:?}");
+}

@@ -177,8 +177,9 @@ async fn the_collection_for_postman_has_the_endpoints() {
         (value("baseUrl"), value("apiKey")),
         (&"https://id.example".into(), &"your-api-key".into())
     );
-    let directories = collection["item"].as_array().unwrap();
-    let requests = directories.iter().map(|directory| directory["item"].as_array().unwrap().len());
+    // The first folder is the quick start, which repeats some endpoints.
+    let folders = collection["item"].as_array().unwrap().iter().skip(1);
+    let requests = folders.map(|folder| folder["item"].as_array().unwrap().len());
     assert_eq!(requests.sum::<usize>(), app.endpoints().count());
 }
 
@@ -305,7 +306,7 @@ async fn the_interactive_reference_links_to_the_documentation_only_where_it_is_s
     for is_separate in [false, true] {
         let app = test_app(|settings| settings.separate_admin = is_separate);
         let page = send(&app, get("/docs"), "").await.body;
-        assert_eq!(String::from_utf8_lossy(&page).contains("console/docs/"), !is_separate);
+        assert_eq!(String::from_utf8_lossy(&page).contains("console/"), !is_separate);
     }
 }
 

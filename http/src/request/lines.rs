@@ -10,7 +10,7 @@ use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
 
 use crate::error::{Detail, Error};
-use crate::request::input::{Input, RawRequest, Schemas, reference};
+use crate::request::input::{Input, NDJSON, RawRequest, Schemas, reference};
 
 /// Maximum number of chunks that wait for the handler.
 const AHEAD: usize = 4;
@@ -152,7 +152,7 @@ impl<T: ToSchema + 'static> Input for Lines<T> {
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
         let content = ContentBuilder::new().schema(Some(reference::<T>(schemas))).build();
-        let body = RequestBodyBuilder::new().content("application/x-ndjson", content);
+        let body = RequestBodyBuilder::new().content(NDJSON, content);
         Some(body.description(Some("One on each line")).required(Some(Required::True)).build())
     }
 }

@@ -32,6 +32,9 @@ pub const JSON: &str = "application/json";
 /// The media type of HTML forms (URL Standard §5).
 pub const FORM: &str = "application/x-www-form-urlencoded";
 
+/// The media type of a body with one JSON value on each line.
+pub const NDJSON: &str = "application/x-ndjson";
+
 /// Maximum number of invalid fields that a response lists.
 const MAX_DETAILS: usize = 100;
 

@@ -1,16 +1,23 @@
-//! Postman collection (format 2.1.0) of the API. It has a folder for each tag and a request for
-//! each endpoint. Variables hold the values that differ between users.
+//! Postman collection (format 2.1.0) of the API. Its first folder follows a user from registration
+//! to logout. Then it has a folder for each tag, with a request for each endpoint.
+//!
+//! Invariant: a run continues only if a request names the next one, and only those of the first
+//! folder do (`before_request.js`). Otherwise a run would call every endpoint, and for example
+//! replace the signing key.
 
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
-use crate::request::input::JSON;
+use crate::request::input::{FORM, NDJSON};
 
 const FORMAT: &str = "https://schema.getpostman.com/json/collection/v2.1.0/collection.json";
 
 /// Maximum depth of a generated example.
 const DEPTH: usize = 8;
+
+/// Variables that `after_response.js` sets. A parameter or a field with such a name uses them.
+const SESSION_VARIABLES: [&str; 3] = ["accessToken", "refreshToken", "userId"];
 
 /// Creates the collection from an OpenAPI 3.0 document.
 pub fn of(document: &Value, public_url: &str) -> Value {
@@ -22,18 +29,43 @@ pub fn of(document: &Value, public_url: &str) -> Value {
             folders.entry(tag).or_default().push(item(path, method, operation, schemas));
         }
     }
-    let folder = |(name, item): (&str, Vec<Value>)| json!({ "name": name, "item": item });
+    // Parsing cannot fail for this file; a test runs its requests.
+    let quick_start: Value =
+        serde_json::from_str(include_str!("quick_start.json")).unwrap_or_default();
+    let mut items = vec![quick_start];
+    items.extend(folders.into_iter().map(|(name, item)| json!({ "name": name, "item": item })));
+
     let variable = |key: &str, value: &str| json!({ "key": key, "value": value });
+    let mut variables = vec![
+        variable("baseUrl", public_url),
+        variable("apiKey", "your-api-key"),
+        variable("operatorToken", ""),
+    ];
+    variables.extend(SESSION_VARIABLES.map(|key| variable(key, "")));
+
     json!({
-        "info": { "name": document["info"]["title"], "schema": FORMAT },
-        "variable": [
-            variable("baseUrl", public_url),
-            variable("apiKey", "your-api-key"),
-            variable("accessToken", ""),
-            variable("operatorToken", ""),
+        "info": {
+            "name": document["info"]["title"],
+            "description": include_str!("description.md"),
+            "schema": FORMAT,
+        },
+        "variable": variables,
+        "event": [
+            script("prerequest", include_str!("before_request.js")),
+            script("test", include_str!("after_response.js")),
         ],
-        "item": folders.into_iter().map(folder).collect::<Vec<_>>(),
+        "item": items,
     })
+}
+
+fn script(event: &str, source: &str) -> Value {
+    let lines: Vec<_> = source.lines().collect();
+    json!({ "listen": event, "script": { "exec": lines } })
+}
+
+/// Returns a reference to the session variable with this name, such as `{{userId}}`.
+fn session_variable(name: &str) -> Option<String> {
+    SESSION_VARIABLES.contains(&name).then(|| format!("{{{{{name}}}}}"))
 }
 
 fn members(value: &Value) -> impl Iterator<Item = (&str, &Value)> {
@@ -45,16 +77,44 @@ fn item(path: &str, method: &str, operation: &Value, schemas: &Value) -> Value {
         "method": method.to_ascii_uppercase(),
         "description": operation["description"],
         "auth": auth(operation),
-        "header": headers(operation),
         "url": url(path, operation),
     });
-    let schema = &operation["requestBody"]["content"][JSON]["schema"];
-    if !schema.is_null() {
-        let raw = format!("{:#}", sample(schema, schemas, DEPTH));
-        let options = json!({ "raw": { "language": "json" } });
-        request["body"] = json!({ "mode": "raw", "raw": raw, "options": options });
+    let mut headers = Vec::new();
+    if takes(operation, &["accessToken", "apiKey", "secretKey"]) {
+        headers.push(json!({ "key": "X-API-Key", "value": "{{apiKey}}" }));
     }
+    if let Some((media_type, content)) = members(&operation["requestBody"]["content"]).next() {
+        headers.push(json!({ "key": "Content-Type", "value": media_type }));
+        request["body"] = body(media_type, &example(content, schemas));
+    }
+    request["header"] = headers.into();
     json!({ "name": operation["summary"], "request": request })
+}
+
+/// Returns the example of a request body, with the session variables in their fields.
+fn example(content: &Value, schemas: &Value) -> Value {
+    let given = content.get("example").cloned();
+    let mut example = given.unwrap_or_else(|| sample(&content["schema"], schemas, DEPTH));
+    for (name, value) in example.as_object_mut().into_iter().flatten() {
+        if let Some(variable) = session_variable(name) {
+            *value = variable.into();
+        }
+    }
+    example
+}
+
+/// Encodes an example for a media type. All other types of the API are JSON, such as that of SCIM.
+fn body(media_type: &str, example: &Value) -> Value {
+    let options = json!({ "raw": { "language": "json" } });
+    let raw = |text: String| json!({ "mode": "raw", "raw": text, "options": options });
+    match media_type {
+        FORM => {
+            let fields = members(example).map(|(key, value)| json!({ "key": key, "value": value }));
+            json!({ "mode": "urlencoded", "urlencoded": fields.collect::<Vec<_>>() })
+        }
+        NDJSON => raw(format!("{example}\n")),
+        _ => raw(format!("{example:#}")),
+    }
 }
 
 /// True if an operation accepts one of these security schemes.
@@ -77,11 +137,6 @@ fn auth(operation: &Value) -> Value {
     }
 }
 
-fn headers(operation: &Value) -> Vec<Value> {
-    let key = takes(operation, &["accessToken", "apiKey", "secretKey"]).then_some("{{apiKey}}");
-    key.map(|key| json!({ "key": "X-API-Key", "value": key })).into_iter().collect()
-}
-
 fn url(path: &str, operation: &Value) -> Value {
     let part = |part: &str| match part.strip_prefix('{').and_then(|part| part.strip_suffix('}')) {
         Some(name) => format!(":{name}"),
@@ -91,9 +146,10 @@ fn url(path: &str, operation: &Value) -> Value {
     let parameters = operation["parameters"].as_array().into_iter().flatten();
     let of = |location: &'static str| {
         parameters.clone().filter(move |parameter| parameter["in"] == location).map(|parameter| {
+            let variable = parameter["name"].as_str().and_then(session_variable);
             let described = json!({
                 "key": parameter["name"],
-                "value": "",
+                "value": variable.unwrap_or_default(),
                 "description": parameter["schema"]["description"],
             });
             (described, parameter["required"] == true)
@@ -146,6 +202,7 @@ fn sample(schema: &Value, schemas: &Value, depth: usize) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::request::input::JSON;
 
     fn document() -> Value {
         let body = json!({ "$ref": "#/components/schemas/Change" });
@@ -182,8 +239,9 @@ mod tests {
     fn an_endpoint_becomes_a_request_with_parameters_and_credentials() {
         let collection = of(&document(), "https://id.example");
         assert_eq!(collection["variable"][0]["value"], "https://id.example");
-        assert_eq!(collection["item"].as_array().map(Vec::len), Some(1));
-        let folder = &collection["item"][0];
+        assert_eq!(collection["item"].as_array().map(Vec::len), Some(2));
+        assert_eq!(collection["item"][0]["name"], "Quick start");
+        let folder = &collection["item"][1];
         assert_eq!(
             (&folder["name"], &folder["item"][0]["name"]),
             (&json!("users"), &json!("Change a user"))
@@ -191,9 +249,14 @@ mod tests {
         let request = &folder["item"][0]["request"];
         assert_eq!(request["method"], "PATCH");
         assert_eq!(request["auth"]["type"], "noauth");
-        assert_eq!(request["header"], json!([{ "key": "X-API-Key", "value": "{{apiKey}}" }]));
+        let headers = json!([
+            { "key": "X-API-Key", "value": "{{apiKey}}" },
+            { "key": "Content-Type", "value": JSON },
+        ]);
+        assert_eq!(request["header"], headers);
         assert_eq!(request["url"]["raw"], "{{baseUrl}}/users/:userId");
         assert_eq!(request["url"]["variable"][0]["key"], "userId");
+        assert_eq!(request["url"]["variable"][0]["value"], "{{userId}}");
         assert_eq!(request["url"]["query"][0]["disabled"], true);
         let body: Value = serde_json::from_str(request["body"]["raw"].as_str().unwrap()).unwrap();
         assert_eq!(body, json!({ "name": "Alice", "inner": {}, "kind": "one" }));
