@@ -70,7 +70,7 @@ struct Passkey {
 
 impl Passkey {
     /// Returns the attested credential data (WebAuthn §6.5.1), with the key as in RFC 9053 §7.1.1.
-    fn attested(&self, id: &[u8]) -> Vec<u8> {
+    fn attested(&self, aaguid: [u8; 16], id: &[u8]) -> Vec<u8> {
         let (x, y) = self.key.public_key().as_ref()[1..].split_at(32);
         let ec2 = Cbor::Integer(2);
         let es256 = Cbor::Integer(-7);
@@ -80,7 +80,7 @@ impl Passkey {
         let key = [(1, ec2), (3, es256), (-1, p256), (-2, x), (-3, y)];
         let key = cbor_map(key.map(|(label, value)| (Cbor::Integer(label), value)));
         let length = u16::try_from(id.len()).expect("a short id").to_be_bytes();
-        [&[0; 16][..], &length, id, &key].concat()
+        [&aaguid[..], &length, id, &key].concat()
     }
 }
 
@@ -88,12 +88,20 @@ impl Passkey {
 #[derive(Clone, Default)]
 pub struct Authenticator {
     passkey: Option<Passkey>,
+    /// Identifier of the model; zeros for an anonymous one.
+    aaguid: [u8; 16],
 }
 
 impl Authenticator {
     /// Creates an authenticator without a passkey.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// Creates an authenticator that reports its model, such as `bada5566-a7aa-401f-bd96-45619a55120d`.
+    pub fn with_aaguid(aaguid: &str) -> Self {
+        let aaguid = u128::from_str_radix(&aaguid.replace('-', ""), 16).expect("a UUID");
+        Self { passkey: None, aaguid: aaguid.to_be_bytes() }
     }
 
     /// Creates a passkey with the attestation `none`. `id` replaces its id in the response.
@@ -115,7 +123,7 @@ impl Authenticator {
         let ceremony = Forgery { kind: "webauthn.create", ..ceremony };
         let verification = verification_flag(&options["authenticatorSelection"]);
         let mut data = ceremony.authenticator_data(HAS_CREDENTIAL | verification | backup_flags, 0);
-        data.extend(passkey.attested(&id));
+        data.extend(passkey.attested(self.aaguid, &id));
         self.passkey = Some(passkey);
         let attestation = [
             ("fmt", Cbor::Text("none".into())),
@@ -203,7 +211,7 @@ impl Authenticator {
     /// Returns the id and the public key of the passkey, as a relying party stores them.
     pub fn public_parts(&self) -> [Vec<u8>; 2] {
         let passkey = self.passkey.as_ref().expect("a passkey");
-        [passkey.id.clone(), passkey.attested(&[]).split_off(18)]
+        [passkey.id.clone(), passkey.attested(self.aaguid, &[]).split_off(18)]
     }
 
     /// Removes the user handle, like authenticators without discoverable credentials.

@@ -37,8 +37,8 @@ pub struct AttestationResponse {
     pub attestation_object: Vec<u8>,
     /// Transports of the authenticator.
     pub transports: Vec<String>,
-    /// Name that the owner has chosen.
-    pub name: String,
+    /// Name that the owner has chosen, if any.
+    pub name: Option<String>,
 }
 
 /// Options of an authentication ceremony (WebAuthn §5.5).

@@ -9,6 +9,8 @@ use serde_cbor_2::Value as Cbor;
 use serde_json::{Value, json};
 use webauthn_rs::prelude::{COSEAlgorithm, COSEKey, COSEKeyType, ParsedAttestation};
 
+use super::names::DEFAULT_NAME;
+
 /// A passkey in the form of imports and exports.
 pub struct ForeignPasskey {
     pub credential: Vec<u8>,
@@ -90,7 +92,7 @@ impl ForeignPasskey {
             user,
             credential: self.credential,
             user_handle: Some(self.user_handle),
-            name: self.name.unwrap_or_else(|| "Passkey".into()),
+            name: self.name.unwrap_or_else(|| DEFAULT_NAME.into()),
             verifier: verifier.to_string(),
             counter: self.counter,
             backup_eligible: false,

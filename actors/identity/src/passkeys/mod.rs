@@ -2,6 +2,7 @@
 
 mod authentication;
 mod foreign;
+mod names;
 mod registration;
 mod relying_party;
 

@@ -14,6 +14,7 @@ use janua_state::frame::command::Rejection;
 use janua_state::identity::sessions::Step;
 use janua_state::identity::users::{MAX_PASSKEYS, Passkey, Profile};
 
+use super::names::default_name;
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use super::{Passkeys, options};
 use crate::mfa::{Mfa, OpenLogin};
@@ -160,13 +161,15 @@ impl Passkeys<'_> {
                 return Err(self.fail(context, challenge, None, reason).await);
             }
         };
+        let name =
+            attested.name.unwrap_or_else(|| default_name(&attested.attestation_object).into());
         let passkey = Passkey {
             needs_first_factor: false,
             user_handle: None,
             id: self.tenant.new_id(CredentialId::new),
             user,
             credential: attested.credential,
-            name: attested.name,
+            name,
             verifier: verified.verifier,
             counter: verified.counter,
             backup_eligible: verified.backup_eligible,

@@ -13,7 +13,7 @@ pub struct Passkey {
     /// Id of the passkey in this API. It differs from the authenticator's credential id.
     #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: CredentialId,
-    /// Display name that the owner has chosen; `Passkey` by default.
+    /// Display name that the owner has chosen. By default, the passkey's provider if it is known, else `Passkey`.
     #[schema(example = "MacBook")]
     name: String,
     /// True if the passkey is backed up, for example synchronized to other devices of its owner.

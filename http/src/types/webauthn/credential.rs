@@ -15,9 +15,6 @@ const MAX_ID_LENGTH: usize = 1023;
 /// Maximum number of transports that are stored for an authenticator.
 const TRANSPORTS: usize = 8;
 
-/// Default name of a passkey.
-const NAME: &str = "Passkey";
-
 /// Example of the client data of a registration.
 const CREATION_CLIENT_DATA: &str = "eyJ0eXBlIjoid2ViYXV0aG4uY3JlYXRlIiwiY2hhbGxlbmdlIjoiS0Vi\
     V05DYzdOZ2FZblV5ck5lRkdYdyIsIm9yaWdpbiI6Imh0dHBzOi8vZXhhbXBsZS5jb20ifQ";
@@ -166,7 +163,7 @@ impl AttestedCredential {
             client_data: response.client_data_json.value()?,
             attestation_object: response.attestation_object.value()?,
             transports,
-            name: self.name.value()?.filter(|name| !name.is_empty()).unwrap_or_else(|| NAME.into()),
+            name: self.name.value()?.filter(|name| !name.is_empty()),
         })
     }
 }

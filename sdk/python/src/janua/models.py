@@ -1509,7 +1509,7 @@ class Passkey(Model):
     last_used_at: AwareDatetime | None = Field(..., alias="lastUsedAt")
     """Time of the last use; `null` if the passkey was never used."""
     name: str
-    """Display name that the owner has chosen; `Passkey` by default."""
+    """Display name that the owner has chosen. By default, the passkey's provider if it is known, else `Passkey`."""
     transports: list[str]
     """Transports that reach the authenticator."""
 

@@ -8194,7 +8194,7 @@ export type Passkey = {
      */
     lastUsedAt: string | null;
     /**
-     * Display name that the owner has chosen; `Passkey` by default.
+     * Display name that the owner has chosen. By default, the passkey's provider if it is known, else `Passkey`.
      */
     name: string;
     /**
