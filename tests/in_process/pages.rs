@@ -147,7 +147,7 @@ async fn a_link_cannot_forge_the_name_of_the_application() {
         let path = format!("/ui/sign-in?return_to={target}&pending=bank.example.x");
         let page = send(&server.app, Request::get(path), "").await;
         let text = String::from_utf8_lossy(&page.body);
-        assert_eq!(text.contains("signing in to <bdi>bank.example"), is_named, "{target}");
+        assert_eq!(text.contains("to continue to bank.example"), is_named, "{target}");
     }
 }
 

@@ -65,11 +65,37 @@ fn by_form(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
     single_sign_on::by_form(request)
 }
 
+/// The line below the heading of a login or registration.
+pub(crate) struct Lead {
+    pub text: String,
+    /// True if the text names the receiver of the login. The layout then omits its own line about it.
+    pub names_receiver: bool,
+}
+
+impl Lead {
+    /// Names the application that receives the login, else its host, else the product.
+    pub(crate) async fn of(page: &Page) -> Result<Self, Error> {
+        let frame = &page.frame;
+        let client = WaitingClient::of(&page.owner, frame.flow.pending.as_deref()).await?;
+        let Some(name) = client.and_then(|client| client.name).or_else(|| frame.flow.receiver())
+        else {
+            return Ok(Self::plain(frame.branded(&frame.t.sign_in_lead)));
+        };
+        let text = fill(&frame.t.sign_in_lead_client, "client", &name);
+        // A tenant's own text can lack the placeholder.
+        Ok(Self { names_receiver: text.contains(&name), text })
+    }
+
+    fn plain(text: String) -> Self {
+        Self { text, names_receiver: false }
+    }
+}
+
 #[derive(Template)]
 #[template(path = "sign_in.html")]
 struct FirstStep<'a> {
     page: &'a Frame,
-    lead: String,
+    lead: Lead,
     email: &'a str,
     signed_in: Option<String>,
     providers: Vec<ProviderButton>,
@@ -81,7 +107,7 @@ struct FirstStep<'a> {
 #[template(path = "sign_in_methods.html")]
 struct SecondStep<'a> {
     page: &'a Frame,
-    lead: String,
+    lead: Lead,
     /// Email address or username.
     email: &'a str,
     /// Address of the first step, with `email` in its field.
@@ -261,12 +287,7 @@ pub async fn render(
     };
     let frame = &page.frame;
     let t = &page.frame.t;
-    let client = WaitingClient::of(&page.owner, frame.flow.pending.as_deref()).await?;
-    let lead = match client.and_then(|client| client.name) {
-        Some(name) => fill(&t.sign_in_lead_client, "client", &name),
-        None if is_first => frame.login_lead(),
-        None => t.sign_in_again.clone(),
-    };
+    let lead = if is_first { Lead::of(page).await? } else { Lead::plain(t.sign_in_again.clone()) };
     let has_form = has_form(page).await?;
     if is_second_step && has_form {
         let flow = HostedFlow { login_hint: Some(email.into()), ..frame.flow.clone() };
@@ -307,7 +328,7 @@ pub async fn preview(
     page.frame = Frame { scheme, preview_style, ..Frame::of(settings, texts) };
     let frame = &page.frame;
     let providers = provider_buttons(&page).await?;
-    let lead = frame.branded(&frame.t.sign_in_lead);
+    let lead = Lead::plain(frame.branded(&frame.t.sign_in_lead));
     let template = FirstStep {
         page: frame,
         lead,

@@ -19,6 +19,7 @@ use super::frame::Frame;
 use super::notice::{Anchor, Notice};
 use super::page::Page;
 use super::proof_of_work::with_proof;
+use super::sign_in::Lead;
 use super::single_sign_on::{self, Offer};
 use super::upstream::{ProviderButton, provider_buttons};
 
@@ -37,6 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "sign_up.html")]
 struct SignUp<'a> {
     page: &'a Frame,
+    lead: Lead,
     providers: Vec<ProviderButton>,
     fields: &'a SignUpForm,
     sso: Offer,
@@ -123,7 +125,8 @@ async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<
     sso.is_required |= sso.is_found && !frame.registration_is_open;
     if frame.registration_is_open || sso.is_required {
         let providers = if sso.is_required { Vec::new() } else { provider_buttons(page).await? };
-        return page.show(status, &SignUp { page: frame, providers, fields, sso });
+        let lead = Lead::of(page).await?;
+        return page.show(status, &SignUp { page: frame, lead, providers, fields, sso });
     }
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     let (title, lead) = if frame.needs_invitation {

@@ -90,6 +90,17 @@ async fn consent_is_valid_only_from_its_page_and_for_its_user() {
 }
 
 #[tokio::test]
+async fn the_pages_of_a_login_name_the_client_once() {
+    let (_node, notes, _, mut tab) = scene(json!({})).await;
+    tab.open(&notes.address(&[("prompt", "login")])).await;
+    for path in ["/ui/sign-up", "/ui/sign-in"] {
+        tab.follow_link(path).await;
+        tab.0.expect_text("to continue to Notes");
+        assert!(!tab.page().text.contains("<bdi>app.example"), "{path} also names the host");
+    }
+}
+
+#[tokio::test]
 async fn a_user_revokes_an_application_on_the_account_page() {
     let (_node, notes, _, mut tab) = scene(json!({ "firstParty": false })).await;
     tab.open(&notes.address(&[])).await;

@@ -100,11 +100,14 @@ async fn a_grant_covers_only_the_organization_that_the_page_has_named() {
 async fn the_pages_of_a_login_name_its_receiver() {
     let (node, agent, _, mut tab) = scene().await;
     node.configure(json!({ "redirectUrls": [BACK] })).await;
-    let pages = ["sign-in", "sign-up", "magic-link", "password", "identities"];
-    let pages = pages.map(|page| format!("/ui/{page}?{}", encode(&[("redirect_uri", BACK)])));
-    for url in pages.iter().chain([&agent.address(&[("prompt", "login")])]) {
-        tab.open(url).await;
+    let url_of = |page: &str| format!("/ui/{page}?{}", encode(&[("redirect_uri", BACK)]));
+    for page in ["magic-link", "password", "identities"] {
+        tab.open(&url_of(page)).await;
         tab.0.expect_text("You are signing in to <bdi>app.example<");
+    }
+    for url in [url_of("sign-in"), url_of("sign-up"), agent.address(&[("prompt", "login")])] {
+        tab.open(&url).await;
+        tab.0.expect_text("to continue to app.example<");
     }
     let pending = tab.0.link("/ui/sign-up").replacen("/ui/sign-up", PAGE, 1);
     tab.open(&pending.replace("pending=app.", "pending=other.")).await;
