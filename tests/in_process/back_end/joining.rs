@@ -119,6 +119,23 @@ async fn the_rules_of_the_organization_apply() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_offer_replaces_the_empty_list_unless_single_sign_on_is_required() {
+    let product = Product::with_open_domain().await;
+    let settings = json!({ "organizations": { "creation": "servers" } });
+    product.must("PATCH /tenant", json!({ "settings": settings })).await;
+    product.person("ada@acme.example", true).await;
+    let ada =
+        Reader { product: &product, cookie: product.server.sign_in("ada@acme.example").await };
+    assert!(body(&ada.get("/ui/account").await).contains("href=\"/ui/organizations"));
+    let page = ada.get("/ui/organizations").await;
+    assert!(body(&page).contains("Join Acme") && !body(&page).contains("class=\"empty\""));
+
+    product.must("PATCH ~", json!({ "settings": { "ssoRequired": true } })).await;
+    let page = ada.get("/ui/organizations").await;
+    assert!(!body(&page).contains("Join Acme") && body(&page).contains("class=\"empty\""));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn only_an_owner_with_the_feature_opens_a_verified_domain() {
     let product = Product::with_open_domain().await;
     let owner = &product.alice.token;

@@ -12,10 +12,10 @@ use janua_actors::tenant::TenantRef;
 use janua_base::email::{EmailDomain, ascii_domain};
 use janua_base::ids::OrganizationId;
 use janua_services::dns;
-use janua_state::frame::command::Rejection;
+use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::feature_set::Features;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::organizations::Organization;
+use janua_state::identity::organizations::{Organization, access};
 use janua_state::identity::single_sign_on::{
     AddDomain, Domain, RemoveDomain, UpdateDomain, VerifyDomain,
 };
@@ -131,6 +131,17 @@ impl<'a> Domains<'a> {
         let records = self.tenant.read().await?;
         let now = self.tenant.node().clock.now();
         Ok(self.tenant.view(&records).joinable_organization(&caller.active.user, now)?)
+    }
+
+    /// True unless the organization of the caller's domain requires single sign-on, and the session has another login.
+    pub async fn accepts_login(self, caller: &SessionCaller) -> Result<bool, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        match access::accept_login(&view, (&caller.active.session).into()) {
+            Ok(()) => Ok(true),
+            Err(ApplyError::Rejected(_)) => Ok(false),
+            Err(error) => Err(error.into()),
+        }
     }
 
     /// Removes a domain from the organization of the request.

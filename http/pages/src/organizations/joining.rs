@@ -21,9 +21,13 @@ pub(crate) struct Offer {
     pub label: String,
 }
 
-/// Finds the offer for the visitor.
+/// Finds the offer for the visitor. There is none if `ssoRequired` would reject the session.
 pub(crate) async fn find(page: &Page, call: &Call) -> Result<Option<Offer>, Error> {
-    let found = Domains::of(&page.owner).joinable(call.session()?).await?;
+    let caller = call.session()?;
+    let found = Domains::of(&page.owner).joinable(caller).await?;
+    if found.is_some() && !Domains::of(&page.owner).accepts_login(caller).await? {
+        return Ok(None);
+    }
     Ok(found.map(|organization| Offer {
         id: organization.id,
         label: fill(&page.frame.t.organization_join, "name", &organization.name),
