@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::{Product, data, register, text};
 use crate::support::{TestResponse, send};
+use crate::test_server::{PASSWORD, token};
 
 const PATH: &str = "/ui/organization/audit";
 const ALICE: &str = "John (alice@example.com)";
@@ -208,6 +209,29 @@ async fn the_page_shows_no_more_than_the_api() {
     assert_eq!((rows(&page).len(), body(&file).lines().count()), (events.len(), events.len() + 1));
     for (line, event) in body(&file).lines().skip(1).zip(events) {
         assert!(line.contains(&text(&event["id"])), "{line}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_login_or_logout_is_one_row_of_the_page_and_two_events_of_the_export() {
+    let product = Product::new().await;
+    // Only the logins of managed members are events of the organization.
+    product.must("POST ~/domains", json!({ "domain": "acme.example", "verified": true })).await;
+    let ada = json!({ "email": "ada@acme.example", "password": PASSWORD, "emailVerified": true });
+    let ada = product.must("POST /users", ada).await;
+    product.must("POST ~/members", json!({ "userId": ada["id"], "role": "member" })).await;
+    let session = token(&product.server.log_in("ada@acme.example").await);
+    data(product.send(&session, "POST /auth/logout", json!({})).await);
+
+    let alice = Reader::of(&product, "alice").await;
+    let filter = "person=ada@acme.example&kind=logins";
+    assert_eq!(
+        alice.rows(filter).await,
+        ["ada@acme.example signed out | ", "ada@acme.example signed in | "]
+    );
+    let file = alice.export(filter).await;
+    for name in ["user.login", "session.created", "user.logout", "session.revoked"] {
+        assert!(body(&file).contains(name), "{name}");
     }
 }
 

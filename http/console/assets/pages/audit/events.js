@@ -5,6 +5,16 @@ import { fill, html, providerName, t } from '../../lib/index.js';
 import { roleName } from '../organizations/roles.js';
 import { eventDetails, named, shortName } from './details.js';
 
+/**
+ * The causes of events about sessions, as on the hosted audit page.
+ * @type {Record<string, { types: string[], maxDelayMs: number }>}
+ */
+const CAUSES = {
+  // An application starts its own session a moment after that of the browser.
+  'session.created': { types: ['user.login', 'user.created'], maxDelayMs: 60_000 },
+  'session.revoked': { types: ['user.logout'], maxDelayMs: 0 },
+};
+
 /** @type {Record<string, string>} */
 const LOGIN_EVENTS = {
   'user.login': t('{user} signed in with {method}'),
@@ -237,13 +247,20 @@ function actorOf({ details: { actor } }, names) {
 }
 
 /**
- * Returns true if an event is the start of the session of a login or a sign-up. Both events share one row.
- * @type {(event: Api.AuditEvent | undefined, login: Api.AuditEvent | undefined) => boolean}
+ * Returns the login or sign-up that has started a session, or the logout that has ended it. Both events share one row.
+ * @param {Api.AuditEvent} event
+ * @param {Api.AuditEvent[]} events newest first
  */
-function isSessionOf(event, login) {
-  if (event?.eventType !== 'session.created' || !event.verified || !login) return false;
-  const isNext = event.sequence === login.sequence + 1 && event.timestamp === login.timestamp;
-  return isNext && event.userId === login.userId && ['user.login', 'user.created'].includes(login.eventType);
+function causeOf(event, events) {
+  const rule = CAUSES[event.eventType];
+  if (!rule || !event.verified) return undefined;
+  return events.find(
+    (cause) =>
+      rule.types.includes(cause.eventType) &&
+      cause.userId === event.userId &&
+      cause.sequence < event.sequence &&
+      Date.parse(event.timestamp) - Date.parse(cause.timestamp) <= rule.maxDelayMs,
+  );
 }
 
 /**
@@ -254,11 +271,11 @@ export function eventTable(query, options) {
   const names = query.data?.names ?? {};
   const events = query.data?.events;
   /** @param {Api.AuditEvent} event */
-  const withSession = (event) => [event, ...(events?.filter((other) => isSessionOf(other, event)) ?? [])];
+  const withSessions = (event) => [event, ...(events?.filter((other) => causeOf(other, events) === event) ?? [])];
   return table({
     ...options,
     query,
-    rows: events?.filter((event, index) => !isSessionOf(event, events[index + 1])),
+    rows: events?.filter((event) => !causeOf(event, events)),
     columns: [
       {
         label: t('Event'),
@@ -271,7 +288,7 @@ export function eventTable(query, options) {
     ],
     details: {
       id: (event) => event.id,
-      content: (event) => html`<div class="stack">${withSession(event).map((one) => eventDetails(one, names))}</div>`,
+      content: (event) => html`<div class="stack">${withSessions(event).map((one) => eventDetails(one, names))}</div>`,
     },
     empty: { icon: 'list', text: t('Nothing has happened yet.') },
   });

@@ -20,6 +20,7 @@ use janua_http::limits::rate::Rate;
 use janua_http::response::output::{Raw, Response};
 use janua_identity::audit::Audit;
 use janua_state::features::audit::EventFilter;
+use janua_state::frame::event::Event;
 use janua_state::frame::permission::Permission;
 use serde::Deserialize;
 use url::form_urlencoded;
@@ -44,6 +45,10 @@ const EVENTS_PER_PART: usize = 1000;
 
 /// Maximum number of parts of an export.
 const MAX_PARTS: usize = 10;
+
+/// Time after a login within which a new session counts as part of it, as in the console. An application starts its own
+/// session a moment after that of the browser.
+const LOGIN_DURATION: Duration = Duration::from_secs(60);
 
 /// Rate limit of the exports of one user.
 const EXPORTS: Bucket =
@@ -123,7 +128,8 @@ impl OrganizationForm for AuditForm {
         let mut file = csv::header(t);
         let mut before = None;
         for _ in 0..MAX_PARTS {
-            let (entries, next) = read(selected, &filters, before, EVENTS_PER_PART).await?;
+            let (events, next) = read(selected, &filters, before, EVENTS_PER_PART).await?;
+            let entries = describe(selected, &events).await?;
             file.extend(entries.iter().map(csv::row));
             before = next;
             if before.is_none() {
@@ -152,7 +158,8 @@ impl OrganizationForm for AuditForm {
             Ok(conditions) => (filter.resolve(selected, conditions).await?, None),
             Err(text) => (Vec::new(), Some(text)),
         };
-        let (entries, next) = read(selected, &filters, before, LIMIT).await?;
+        let (events, next) = read(selected, &filters, before, LIMIT).await?;
+        let entries = describe(selected, &without_effects(&events)).await?;
         let query = filter.query();
         let template = AuditPage {
             page: frame,
@@ -172,21 +179,47 @@ impl OrganizationForm for AuditForm {
     }
 }
 
-/// Reads the events before a sequence. Also returns the sequence at which the list continues.
+/// Reads the events before a sequence, each with the result of its verification. Also returns the sequence at
+/// which the list continues.
 async fn read(
     selected: &Selected,
     filters: &[EventFilter],
     before: Option<u64>,
     limit: usize,
-) -> Result<(Vec<Entry>, Option<u64>), Error> {
+) -> Result<(Vec<(Event, bool)>, Option<u64>), Error> {
     let call = &selected.call;
     let organization = Some(selected.organization.id);
     // No command verifies the permission of a read, and an export consists of several.
     call.session()?.organization(organization, Some(call.client), Some(READ)).await?;
-    let audit = Audit::of(&selected.page.owner);
-    let (events, next) = audit.find_events_of_any(filters, before, limit).await?;
-    let names = audit.names_in(&events, organization).await?;
+    Ok(Audit::of(&selected.page.owner).find_events_of_any(filters, before, limit).await?)
+}
+
+/// Omits the events about sessions that another event explains, so that each login and logout is one row.
+fn without_effects(events: &[(Event, bool)]) -> Vec<(Event, bool)> {
+    let has_cause = |event: &Event| events.iter().any(|(cause, _)| is_effect_of(event, cause));
+    let mut rows = events.to_vec();
+    // An altered event keeps its row, which has the warning.
+    rows.retain(|(event, is_verified)| !(*is_verified && has_cause(event)));
+    rows
+}
+
+/// True if an event is the start of a session by a login or registration, or its end by a logout.
+fn is_effect_of(event: &Event, cause: &Event) -> bool {
+    let max_delay = match (event.name.as_str(), cause.name.as_str()) {
+        ("session.created", "user.login" | "user.created") => LOGIN_DURATION,
+        ("session.revoked", "user.logout") => Duration::ZERO,
+        _ => return false,
+    };
+    event.user == cause.user
+        && event.sequence > cause.sequence
+        && event.time.since(cause.time) <= max_delay
+}
+
+/// Turns events into sentences, with the names that the organization may read.
+async fn describe(selected: &Selected, events: &[(Event, bool)]) -> Result<Vec<Entry>, Error> {
+    let organization = Some(selected.organization.id);
+    let names = Audit::of(&selected.page.owner).names_in(events, organization).await?;
     let frame = &selected.page.frame;
     let entry = |(event, is_verified): &(_, bool)| Entry::new(event, *is_verified, &names, frame);
-    Ok((events.iter().map(entry).collect(), next))
+    Ok(events.iter().map(entry).collect())
 }
