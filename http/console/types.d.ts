@@ -104,6 +104,8 @@ declare global {
     keyLabel?: string;
     /** The value is one id, not a list of them. */
     isSingle?: boolean;
+    /** Owner of a `password`. Without it, a password manager may replace the administrator's own entry. */
+    account?: string;
     isRequired?: boolean;
     /** The input may contain a secret, so no draft keeps it. */
     isSecret?: boolean;

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import test, { after } from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
@@ -264,6 +265,46 @@ test('a login is one row of the audit log, and its type has a name', async () =>
   await page.locator('.details').getByText('session.created', { exact: true }).waitFor();
   await page.getByLabel('Type').selectOption({ label: 'A session of a user started' });
   await visitor.see('A session of lou@example.com started');
+});
+
+test('a login to an application and its logout are one row each, although they affect two sessions', async () => {
+  const { id: tenant, api, send } = await node.createTenant('application-logins', 'Application logins');
+  const user = await api('POST /users', { email: 'lou@example.com', password: PASSWORD });
+  const origin = 'https://shop.example.com';
+  const { secretKey } = await api('POST /clients', { name: 'Shop', sdk: { origin, callbackPath: '/callback' } });
+  const codeVerifier = 'v'.repeat(43);
+  const flow = new URLSearchParams({
+    tenant,
+    redirect_uri: `${origin}/callback`,
+    code_challenge: createHash('sha256').update(codeVerifier).digest('base64url'),
+    code_challenge_method: 'S256',
+  });
+  const signedIn = await fetch(`${node.url}/ui/sign-in?${flow}`, {
+    method: 'POST',
+    headers: { Cookie: 'janua-form=f' },
+    body: new URLSearchParams({ formToken: 'f', email: user.email, password: PASSWORD }),
+    redirect: 'manual',
+  });
+  const code = new URL(signedIn.headers.get('refresh').replace('0;url=', '')).searchParams.get('code');
+  const exchanged = await send('POST /auth/oauth/exchange', { code, codeVerifier }, { 'X-API-Key': secretKey });
+  const { accessToken } = (await exchanged.json()).data.session;
+  await send('POST /auth/logout', {}, { Authorization: `Bearer ${accessToken}` });
+
+  await visitor.open(`${tenant}/audit?user=${user.id}`);
+  await visitor.see('lou@example.com signed out');
+  assert.equal(await visitor.row('A session of').count(), 0);
+  await visitor.button('Details', visitor.row('signed in with a password')).click();
+  await page.locator('.details').getByText('session.created', { exact: true }).nth(1).waitFor();
+});
+
+test('the dialog for a password names its account, also for a password manager', async () => {
+  const user = await api('POST /users', { email: 'pat@example.com' });
+  await visitor.open(`${id}/users/${user.id}`);
+  await visitor.button('Set password').click();
+  await visitor.dialog.getByRole('heading', { name: 'Set password: pat@example.com' }).waitFor();
+  assert.equal(await visitor.dialog.locator('[autocomplete=username]').inputValue(), user.email);
+  await visitor.check('the dialog');
+  await page.keyboard.press('Escape');
 });
 
 test('the audit log follows live, and filters by user', async () => {

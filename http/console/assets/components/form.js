@@ -251,7 +251,7 @@ function FormField(given) {
 
 /** @param {ControlProps} props */
 function Control({
-  field: { type = 'text', label, choices = [], placeholder, pattern, unit, isSingle },
+  field: { type = 'text', label, choices = [], placeholder, pattern, unit, isSingle, account },
   input,
   onInput,
   attributes,
@@ -294,7 +294,9 @@ function Control({
       return html`<input ...${attributes} type="file" accept="image/png,image/jpeg,image/webp" onChange=${read} />`;
     }
     case 'password':
-      return html`<input ...${typed} type="password" autocomplete="new-password" />`;
+      return html`
+        ${account && html`<input type="text" autocomplete="username" value=${account} readonly hidden />`}
+        <input ...${typed} type="password" autocomplete="new-password" />`;
     // The server also accepts international addresses, which `type="email"` rejects.
     case 'email':
       return html`<input ...${typed} inputmode="email" autocapitalize="off" />`;

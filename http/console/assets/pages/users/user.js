@@ -199,6 +199,8 @@ function userActions(user, settings) {
   const kinds = mailKinds(user, settings);
   const path = { userId: user.id };
   const endsSessions = plural(user.sessionCount, 'Ends {count} session.', 'Ends {count} sessions.');
+  // A dialog covers the page, whose heading may have scrolled away.
+  const naming = (/** @type {string} */ label) => ({ label, title: `${label}: ${loginName(user)}` });
   return {
     edit: action({
       operation: 'PATCH /users/{userId}',
@@ -293,9 +295,11 @@ function userActions(user, settings) {
       operation: 'PATCH /users/{userId}',
       path,
       role: 'admin',
-      label: t('Set password'),
+      ...naming(t('Set password')),
       description: endsSessions,
-      fields: [{ name: 'password', label: t('New password'), type: 'password', isRequired: true }],
+      fields: [
+        { name: 'password', label: t('New password'), type: 'password', account: loginName(user), isRequired: true },
+      ],
       success: t('Password saved.'),
     }),
     sendMail: action({
@@ -314,7 +318,7 @@ function userActions(user, settings) {
       operation: 'POST /users/{userId}/password-link',
       path,
       role: 'admin',
-      label: t('Create password link'),
+      ...naming(t('Create password link')),
       icon: 'link',
       description: t('Whoever has the link can set the password once. Earlier links stop working.'),
       result: ({ url, expiresAt }) => html`
@@ -341,7 +345,7 @@ function userActions(user, settings) {
       operation: 'DELETE /users/{userId}/mfa',
       path,
       role: 'support',
-      label: t('Reset second factor'),
+      ...naming(t('Reset second factor')),
       isDestructive: true,
       description: `${t('Removes the app, backup codes and all passkeys, and emails the user.')} ${endsSessions}`,
       success: t('Second factor removed.'),
@@ -350,7 +354,7 @@ function userActions(user, settings) {
       operation: 'DELETE /users/{userId}/sessions',
       path,
       role: 'support',
-      label: t('End all sessions'),
+      ...naming(t('End all sessions')),
       isDestructive: true,
       description: endsSessions,
       success: ({ revokedCount }) => plural(revokedCount, 'Ended {count} session.', 'Ended {count} sessions.'),
@@ -359,7 +363,7 @@ function userActions(user, settings) {
       operation: 'POST /users/{userId}/suspend',
       path,
       role: 'support',
-      label: t('Suspend user'),
+      ...naming(t('Suspend user')),
       isDestructive: true,
       description: `${t('Blocks every login until you reactivate the user.')} ${endsSessions}`,
       success: t('User suspended.'),
