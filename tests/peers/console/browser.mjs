@@ -153,6 +153,25 @@ export class Visitor {
     await this.page.getByText(text).filter({ visible: true }).first().waitFor(options);
   }
 
+  /** Returns the words in tables that continue on another line. A hyphen or a slash ends a word. */
+  brokenWords() {
+    return this.page.evaluate(() => {
+      const broken = [];
+      for (const table of document.querySelectorAll('table')) {
+        const texts = document.createTreeWalker(table, NodeFilter.SHOW_TEXT);
+        while (texts.nextNode()) {
+          for (const { 0: word, index } of texts.currentNode.data.matchAll(/[^\s/-]+/g)) {
+            const range = new Range();
+            range.setStart(texts.currentNode, index);
+            range.setEnd(texts.currentNode, index + word.length);
+            if (new Set([...range.getClientRects()].map(({ top }) => top)).size > 1) broken.push(word);
+          }
+        }
+      }
+      return broken;
+    });
+  }
+
   /** Checks accessibility, width and the browser's log. `expected` matches errors that the test has caused. */
   async check(name, expected) {
     if (!(await this.page.evaluate(() => 'axe' in window)))
