@@ -11,6 +11,7 @@ import {
   link,
   preference,
   request,
+  session,
   setPreference,
   t,
   useQuery,
@@ -22,6 +23,8 @@ import { failureNotices } from '../failures.js';
 /** @typedef {Output<'GET /tenant/stats'>} Stats */
 
 const DAYS = 30;
+/** The `clientId` of the application in the sample data of a development server. */
+const SAMPLE_CLIENT = 'sample';
 const day = new Intl.DateTimeFormat(language, { month: 'short', day: 'numeric', timeZone: 'UTC' });
 
 /** @param {PageProps} props */
@@ -92,14 +95,38 @@ export function signInUrl({ publicUrl, id }) {
   return `${publicUrl}/ui/sign-in?tenant=${id}`;
 }
 
-/** @param {{ tenant: Tenant, stats: Output<'GET /tenant/stats'>, onHide: () => void }} props */
+/**
+ * Returns what the developer has done so far, once it is known. The sample data of a development server does not count.
+ * @param {Stats} stats
+ */
+function useProgress(stats) {
+  const isDevServer = session.administrator?.devServer;
+  // With users, the page has no request left for the link to the application.
+  const needsClients = isDevServer || !stats.users;
+  const clients = useQuery(needsClients ? request('GET /clients', { query: { limit: 100 } }) : undefined).data?.clients;
+  const sample = isDevServer ? clients?.find(({ clientId }) => clientId === SAMPLE_CLIENT) : undefined;
+  const own = clients?.find((client) => client !== sample);
+  const sessions = useQuery(
+    sample && request('POST /audit/events', { body: { eventType: 'session.created', limit: 1 } }),
+  ).data?.events;
+  if ((isDevServer && !clients) || (sample && !sessions)) return undefined;
+  return {
+    homeUrl: own?.homeUrl,
+    hasApplication: sample ? Boolean(own) : stats.hasApplication,
+    // The sample application is created after the sample logins.
+    hasLogin: sample
+      ? Boolean(sessions?.some(({ timestamp }) => timestamp > sample.createdAt))
+      : stats.days.some((day) => day.logins + day.signUps > 0),
+  };
+}
+
+/** @param {{ tenant: Tenant, stats: Stats, onHide: () => void }} props */
 function Checklist({ tenant, stats, onHide }) {
-  const hasLogin = stats.days.some((day) => day.logins + day.signUps > 0);
-  // With users, the page has no request left.
-  const clients = useQuery(stats.users ? undefined : request('GET /clients', { query: { limit: 1 } }));
+  const found = useProgress(stats);
+  if (!found) return null;
   const steps = [
-    applicationStep(tenant, stats.hasApplication),
-    loginStep(clients.data?.clients[0]?.homeUrl ?? signInUrl(tenant), hasLogin),
+    applicationStep(tenant, found.hasApplication),
+    loginStep(found.homeUrl ?? signInUrl(tenant), found.hasLogin),
     mailStep(tenant),
     brandingStep(tenant),
   ];
