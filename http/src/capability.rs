@@ -69,6 +69,9 @@ pub struct AccountPage {
     pub icon: &'static str,
     /// Returns true if a tenant with these settings has the entry.
     pub is_offered: fn(&Settings) -> bool,
+    /// Returns true if the current user can see or do something on the page. Each page with a session calls it, so it
+    /// must be cheap. A tab of an organization depends on `permission` instead.
+    pub has_content: fn(&Call) -> BoxFuture<'_, Result<bool, Error>>,
     /// With a permission, the entry is a tab of each organization in which the user has it.
     pub permission: Option<&'static Permission>,
 }
@@ -76,8 +79,19 @@ pub struct AccountPage {
 impl AccountPage {
     /// Creates an entry that every account has.
     pub const fn new(path: &'static str, title: fn(&Texts) -> &str) -> Self {
-        Self { path, title, icon: "grid", is_offered: |_| true, permission: None }
+        Self {
+            path,
+            title,
+            icon: "grid",
+            is_offered: |_| true,
+            has_content: always,
+            permission: None,
+        }
     }
+}
+
+fn always(_: &Call) -> BoxFuture<'_, Result<bool, Error>> {
+    Box::pin(async { Ok(true) })
 }
 
 impl Capability {

@@ -85,10 +85,17 @@ async fn a_locked_account_confirms_no_pending_address_and_is_deleted_only_by_the
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
     visitor.go_to("/ui/profile").await;
-    assert_eq!(visitor.page.text.matches(" readonly").count(), 3);
+    // The two names. An empty phone number and a picture that the user cannot change have no field.
+    assert_eq!(visitor.page.text.matches(" readonly").count(), 2);
+    assert!(!visitor.page.text.contains("phoneNumber"));
+    assert!(!visitor.page.text.contains("class=\"picture\""));
     assert!(
         !visitor.page.text.contains("change-email") && !visitor.page.text.contains("data-upload")
     );
+    let phone = json!({ "phoneNumber": "+12025550102" });
+    node.manage(Method::PATCH, &format!("/users/{}", alice.id), phone).await.expect_ok(200);
+    visitor.go_to("/ui/profile").await;
+    assert_eq!(visitor.page.text.matches(" readonly").count(), 3);
     visitor.go_to("/ui/data").await;
     assert!(!visitor.page.text.contains("name=\"confirmation\""));
     node.manage(Method::DELETE, &format!("/users/{}", alice.id), json!(null)).await.expect_ok(200);

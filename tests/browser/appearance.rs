@@ -74,7 +74,7 @@ async fn the_account_page_shows_picture_and_state() {
     let alice = node.register("alice").await;
     let mut visitor = sign_in(&node, &alice.email).await;
     visitor.expect_text("Unverified");
-    assert_eq!(visitor.page.text.matches("Not set up").count(), 3);
+    assert_eq!(visitor.page.text.matches("Not set up").count(), 2);
     let image = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptV";
     for (path, body, images) in [
         ("/users/me", json!({ "avatar": "https://a.example/me.png" }), "img-src data:;"),

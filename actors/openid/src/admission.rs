@@ -7,7 +7,7 @@ use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::UserId;
 use janua_base::payer::Payer;
-use janua_openid_state::{AccessReason, Client, ClientId, RecordDenial};
+use janua_openid_state::{AccessReason, Client, ClientId, Grant, RecordDenial};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::applications::ApplicationBlocker;
@@ -58,6 +58,14 @@ impl Provider {
             Ok(Client::homes_of(&view, &user, |client| provider.saml_start_url(client))?)
         };
         self.tenant.scan(Payer::of_user(self.tenant.number(), caller.user()), list).await
+    }
+
+    /// True if a user has a grant, or if [`Self::homes`] lists a client for anybody.
+    ///
+    /// Decision: it evaluates no access rule. Each account page calls it, and a tenant can have 1,000 such clients.
+    pub async fn has_applications_for(&self, user: UserId) -> Result<bool, RequestError> {
+        self.read(|view| Ok(Client::has_homes(view)? || !view.first::<Grant>(user, 1)?.is_empty()))
+            .await
     }
 
     /// Records that a client refuses a browser. Beyond the user's budget, the denial has no event.

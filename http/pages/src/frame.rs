@@ -83,11 +83,6 @@ impl Offers {
     pub(crate) fn needs_passkey(&self) -> bool {
         self.passkey && !self.password && !self.has_mail()
     }
-
-    /// True if the account page at this path belongs to no disabled method.
-    pub(crate) fn has_page(&self, path: &str) -> bool {
-        (self.password || path != "/ui/password") && (self.passkey || path != "/ui/passkeys")
-    }
 }
 
 /// An entry of the language menu.
@@ -319,14 +314,6 @@ impl Frame {
             return Some(Anchor { address: self.flow.next_page(), label: label.clone() });
         }
         self.application(label)
-    }
-
-    /// Returns the line below the heading of a login or registration. It names the application with an SDK, else the product.
-    pub fn login_lead(&self) -> String {
-        match self.flow.sdk_application() {
-            Some(application) => fill(&self.t.sign_in_lead_client, "client", &application.name),
-            None => self.branded(&self.t.sign_in_lead),
-        }
     }
 
     /// True if a text of the page names the application with an SDK. The layout then omits that name.

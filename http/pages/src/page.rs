@@ -135,17 +135,14 @@ impl Page {
         let session = call.session().ok();
         let mut added = call.app.account_pages.clone();
         added.retain(|page| (page.is_offered)(&settings));
-        let navigation = session.map(|caller| navigation::entries(&added, caller, &texts, path));
         let mut frame = Frame {
             flow,
             path,
             form_token: cookie.unwrap_or_else(draw),
             visitor: session.map(|caller| Person::of(&caller.active.user.profile)),
             tenant_path: format!("/tenants/{}", owner.id()),
-            navigation: navigation.unwrap_or_default(),
             ..Frame::of(&settings, texts)
         };
-        frame.navigation.retain(|entry| frame.offers.has_page(entry.path));
         let host = call.app.settings.host_application.as_ref().filter(|url| {
             owner.urls().own.url.is_none()
                 && !settings.applications.has_origin(&url.origin().ascii_serialization())
@@ -156,6 +153,9 @@ impl Page {
         let host_origin = host.map(|url| url.origin());
         let app = call.app.clone();
         let mut page = Self { owner, frame, added, host_origin, app, has_cookie };
+        if session.is_some() {
+            page.frame.navigation = Box::pin(navigation::entries(&page, call)).await?;
+        }
         if settings.impersonation.enabled
             && let Some(caller) = Box::pin(page.authenticate(call, Usage::Passive)).await?
             && caller.active.session.is_impersonated()

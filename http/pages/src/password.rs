@@ -20,7 +20,7 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::{Page, see_other};
 
-const PATH: &str = "/ui/password";
+pub(crate) const PATH: &str = "/ui/password";
 
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {

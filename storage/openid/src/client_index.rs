@@ -171,7 +171,12 @@ impl Client {
         listed.filter_map(|(_, ListedClient(id))| view.get::<Self>(id).transpose()).collect()
     }
 
-    /// The name and the `homeUrl`, or else `startUrl`, of each such client that admits a user.
+    /// True if any client has a `homeUrl` or a `startUrl`.
+    pub fn has_homes(view: &View<'_>) -> Result<bool, StorageError> {
+        Ok(!view.first::<ListedClient>(ListedClient::WITH_HOME, 1)?.is_empty())
+    }
+
+    /// The name and the `homeUrl`, or else `startUrl`, of each client with one that admits a user.
     pub fn homes_of(
         view: &View<'_>,
         user: &User,

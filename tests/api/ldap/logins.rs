@@ -271,6 +271,8 @@ async fn max_staleness_bounds_every_renewal_while_runs_fail() {
     };
     let mut browser = Visitor::open(&node, "/ui/sign-in").await;
     browser.submit("/ui/sign-in", &[("email", "ada@corp.example"), ("password", PASSWORD)]).await;
+    browser.expect_heading("Your account");
+    assert!(!browser.page.text.contains("/ui/password"), "the directory has the password");
     let client = OAuthClient::create(&node, json!({})).await;
     let mut tokens = client.tokens(&mut browser, "openid").await;
     let mut offline = client.tokens(&mut browser, "openid offline_access").await;

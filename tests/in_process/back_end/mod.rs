@@ -1,5 +1,6 @@
 //! The requests of a product's back end: lookups, its own fields of organizations, and its permissions.
 
+mod account_pages;
 mod audit_names;
 mod audit_origins;
 mod audit_page;

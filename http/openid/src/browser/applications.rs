@@ -1,6 +1,7 @@
 //! Hosted page of the applications that the user may open or has authorized.
 
 use askama::Template;
+use futures::future::BoxFuture;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::capability::AccountPage;
@@ -24,7 +25,16 @@ use crate::protocol;
 const PATH: &str = "/ui/applications";
 
 /// The entry of the page in the navigation of the account.
-pub(super) const NAVIGATION: AccountPage = AccountPage::new(PATH, |t| &t.openid.applications_title);
+pub(super) const NAVIGATION: AccountPage =
+    AccountPage { has_content, ..AccountPage::new(PATH, |t| &t.openid.applications_title) };
+
+fn has_content(call: &Call) -> BoxFuture<'_, Result<bool, Error>> {
+    Box::pin(async move {
+        let user = call.session()?.user();
+        let provider = protocol::provider(call)?;
+        Ok(provider.has_applications_for(user).await?)
+    })
+}
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![

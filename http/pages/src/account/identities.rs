@@ -58,6 +58,15 @@ pub struct IdentityForm {
     identity: String,
 }
 
+/// True if the visitor has a linked account, or can link one.
+pub(super) async fn has_content(page: &Page, call: &Call) -> Result<bool, Error> {
+    let providers = crate::upstream::linkable(page, call).await?;
+    if providers.iter().any(|provider| provider.enabled) {
+        return Ok(true);
+    }
+    Ok(!UpstreamLogins::of(&page.owner).identities(call.session()?).await?.is_empty())
+}
+
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
     let done = parameter(&call.query, "done").map(|_| page.frame.t.identity_unlinked.as_str());

@@ -41,7 +41,7 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::invitation::role_title;
 use super::page::Page;
-use super::texts::{Texts, count, fill};
+use super::texts::{count, fill};
 
 const PATH: &str = "/ui/account";
 
@@ -80,7 +80,7 @@ struct Account<'a> {
     /// True if the address is verified.
     is_verified: bool,
     has_email: bool,
-    methods: [MethodRow<'a>; 4],
+    methods: Vec<MethodRow<'a>>,
     invitations: invitations::InvitationList,
     sessions: Vec<sessions::SessionRow>,
     devices: Vec<KnownDevice>,
@@ -181,7 +181,7 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         done,
         is_verified: user.profile.email_verified,
         has_email: user.profile.email.is_some(),
-        methods: methods(caller, t).await?,
+        methods: methods(caller, frame).await?,
         invitations: invitations::list(page, call, PATH).await?,
         sessions: sessions::list(caller, t).await?,
         devices,
@@ -189,8 +189,12 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
     page.show(status, &account)
 }
 
-/// Reads the state of each login method.
-async fn methods<'a>(caller: &SessionCaller, t: &'a Texts) -> Result<[MethodRow<'a>; 4], Error> {
+/// Reads the state of each login method that the navigation offers.
+async fn methods<'a>(
+    caller: &SessionCaller,
+    frame: &'a Frame,
+) -> Result<Vec<MethodRow<'a>>, Error> {
+    let t = &frame.t;
     let factors = Mfa::of(&caller.tenant).factors(caller).await?;
     let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?.len();
     let password = caller.active.user.password.as_ref().map(|_| t.state_set.clone());
@@ -199,12 +203,14 @@ async fn methods<'a>(caller: &SessionCaller, t: &'a Texts) -> Result<[MethodRow<
     let row = |path, icon, title, hint, state| MethodRow { path, icon, title, hint, state };
     let passkeys = counted(&t.passkey_count, factors.passkeys);
     let identities = counted(&t.identity_count, identities);
-    Ok([
+    let mut rows = vec![
         row("/ui/password", "lock", &t.password, &t.password_summary, password),
         row(authenticator::PATH, "phone", &t.app_title, &t.app_summary, app),
         row("/ui/passkeys", "key", &t.passkeys_title, &t.passkeys_summary, passkeys),
         row(identities::PATH, "link", &t.identities_title, &t.identities_lead, identities),
-    ])
+    ];
+    rows.retain(|method| frame.navigation.iter().any(|entry| entry.path == method.path));
+    Ok(rows)
 }
 
 /// Shows only the buttons that sign out, because a thief of the cookie may have exhausted the rate limit.

@@ -43,6 +43,8 @@ struct ProfilePage<'a> {
     /// Current address.
     email: Option<&'a str>,
     username: Option<&'a str>,
+    /// True if the user has a phone number, or may enter one.
+    shows_phone: bool,
     /// True if the phone number can be verified.
     verifies_phone: bool,
     // The fields in `account.editable`.
@@ -165,6 +167,7 @@ async fn render(
     let settings = page.owner.settings().await?;
     let editable = &settings.account.editable;
     let has_sms = !settings.sms.relay_url.is_empty();
+    let edits_phone = editable.contains(&AccountField::PhoneNumber);
     let template = ProfilePage {
         page: &page.frame,
         done,
@@ -174,10 +177,11 @@ async fn render(
         email: profile.email(),
         username: profile.username.as_deref(),
         verifies_email: profile.email.is_some() && !profile.email_verified,
+        shows_phone: edits_phone || profile.phone_number.is_some(),
         verifies_phone: has_sms && profile.phone_number.is_some() && !profile.phone_verified,
         edits_email: editable.contains(&AccountField::Email),
         edits_name: editable.contains(&AccountField::Name),
-        edits_phone: editable.contains(&AccountField::PhoneNumber),
+        edits_phone,
         edits_avatar: editable.contains(&AccountField::Avatar),
         fields: &form.completed(profile),
     };

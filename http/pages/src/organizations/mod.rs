@@ -45,7 +45,7 @@ use super::page::{Page, see_other};
 use super::texts::count;
 
 /// Path of the list.
-const PATH: &str = "/ui/organizations";
+pub(crate) const PATH: &str = "/ui/organizations";
 
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -208,6 +208,14 @@ async fn render(
     let template =
         OrganizationsPage { page: &page.frame, done, organizations, offer, creates, new };
     page.show(status, &template)
+}
+
+/// True if the visitor belongs to an organization, or can create or join one.
+pub(crate) async fn has_content(page: &Page, call: &Call) -> Result<bool, Error> {
+    let caller = call.session()?;
+    Ok(Organizations::of(&page.owner).allows_creation(caller).await?
+        || !memberships(call).await?.is_empty()
+        || joining::find(page, call).await?.is_some())
 }
 
 /// Reads the organizations of the caller.
@@ -382,7 +390,7 @@ impl Selected {
         parameter(&self.call.query, "done").filter(|_| !self.page.frame.has_errors())
     }
 
-    /// Returns the links to the pages of the organization.
+    /// Returns the links to the current page, and to those on which the visitor can see or do something.
     pub fn tabs(&self, current: &str) -> Vec<Tab> {
         let t = &self.page.frame.t;
         let tab = |(path, label): (&str, &str)| Tab {
@@ -390,11 +398,15 @@ impl Selected {
             address: self.address(path, ""),
             is_current: path == current,
         };
-        let pages = [
-            (members::PATH, t.members_title.as_str()),
-            (roles::PATH, t.roles_title.as_str()),
-            (settings::PATH, t.organization_settings.as_str()),
-        ];
+        let mut pages = vec![(members::PATH, t.members_title.as_str())];
+        for (path, label, permissions) in [
+            (roles::PATH, &t.roles_title, [roles::READ, roles::WRITE]),
+            (settings::PATH, &t.organization_settings, [settings::WRITE, DELETE]),
+        ] {
+            if path == current || permissions.into_iter().any(|one| self.allows(one)) {
+                pages.push((path, label.as_str()));
+            }
+        }
         let added = self.page.added.iter();
         let added = added.filter(|page| page.permission.is_some_and(|one| self.allows(one)));
         let added = added.map(|page| (page.path, (page.title)(t)));

@@ -24,8 +24,8 @@ pub(super) const PATH: &str = "/ui/organization/roles";
 
 const MAX_DESCRIPTION_LENGTH: usize = 500;
 
-const READ: &Permission = &Permission::new("roles:read");
-const WRITE: &Permission = &Permission::new("roles:write");
+pub(super) const READ: &Permission = &Permission::new("roles:read");
+pub(super) const WRITE: &Permission = &Permission::new("roles:write");
 
 #[derive(Template)]
 #[template(path = "roles.html")]

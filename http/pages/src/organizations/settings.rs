@@ -33,7 +33,7 @@ pub const GROUPS_PATH: &str = "/ui/organization/groups";
 /// Maximum time without activity, in minutes: one year.
 const MAX_TIMEOUT: u32 = 525_600;
 
-const WRITE: &Permission = &Permission::new("organizations:write");
+pub(super) const WRITE: &Permission = &Permission::new("organizations:write");
 
 /// Permission to change connections and setup links, which also need an owner.
 pub const CONNECT: &Permission = &Permission::new("settings:write");
