@@ -65,6 +65,13 @@ pub(crate) fn without_organization(mut url: Url) -> Url {
     url
 }
 
+/// Makes a URL of an application start a login for this organization.
+pub(crate) fn with_organization(url: Url, organization: OrganizationId) -> Url {
+    let mut url = without_organization(url);
+    url.query_pairs_mut().append_pair(PARAMETER, &organization.to_string());
+    url
+}
+
 impl Page {
     /// Makes "Back to app" arrive in an organization, on the following pages of the flow.
     pub(crate) fn choose(&mut self, organization: OrganizationId) {
@@ -81,7 +88,7 @@ impl Page {
         organization: OrganizationId,
         target: Url,
     ) -> Result<Raw, Error> {
-        let mut target = without_organization(target);
+        let target = without_organization(target);
         if self.host_origin == Some(target.origin()) {
             let flow = HostedFlow {
                 tenant: self.frame.flow.tenant.clone(),
@@ -92,7 +99,7 @@ impl Page {
             };
             return Box::pin(self.return_in_organization(call, &flow, (user, session, None))).await;
         }
-        target.query_pairs_mut().append_pair(PARAMETER, &organization.to_string());
+        let target = with_organization(target, organization);
         let Raw(mut response) = self.leave_to(&target)?;
         let arrival = Arrival { session, origin: target.origin(), organization };
         let ticket = Arrivals::of(&self.owner).issue_ticket(&arrival);

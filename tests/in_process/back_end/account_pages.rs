@@ -117,3 +117,19 @@ async fn a_passkey_without_a_name_is_named_after_its_provider() {
         assert_eq!(product.add_passkey(&person, key, given).await, expected);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_link_for_more_seats_selects_the_organization_of_the_page() {
+    const BILLING: &str = "https://app.example.com/billing";
+    let product = Product::new().await;
+    product.change_settings(json!({ "branding": { "upgradeUrl": BILLING } })).await;
+    product.must("PATCH ~", json!({ "maxMembers": 10 })).await;
+    let members = format!("/ui/organization/members?organization={}", product.acme);
+    let alice = Reader::of(&product, "alice").await;
+    assert!(alice.has_link(&members, &format!("{BILLING}\"")).await);
+
+    let beta = json!({ "name": "Beta" });
+    data(product.send(&product.alice.token, "POST /organizations", beta).await);
+    let selecting = format!("{BILLING}?janua_organization={}\"", product.acme);
+    assert!(alice.has_link(&members, &selecting).await);
+}

@@ -15,11 +15,12 @@ use janua_state::identity::organizations::{
 };
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
-use url::form_urlencoded;
+use url::{Url, form_urlencoded};
 use utoipa::ToSchema;
 
 use super::invitees::{self, Batch, MAX_ADDRESSES, Report};
 use super::{OrganizationForm, Selected, Tab, member};
+use crate::arrival::with_organization;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::invitation::role_title;
@@ -58,6 +59,8 @@ struct MembersPage<'a> {
     /// The used and the available seats, if the organization has a limit.
     seats: Option<String>,
     is_full: bool,
+    /// Address at which the organization buys more seats.
+    upgrade: Option<String>,
     roles: Vec<Choice>,
     /// Parameters of the flow, for the form of the search.
     flow: Vec<(String, String)>,
@@ -279,6 +282,7 @@ impl MembersForm {
             report: Some(report).filter(|all| all.invited.len() > 1 || !all.failed.is_empty()),
             seats: max.map(|max| fill(&seats, "number", &max.to_string())),
             is_full: max.is_some_and(|max| used >= max),
+            upgrade: upgrade_address(selected).await?,
             roles: choices(&roles, t),
             invited_role: if self.action == "invite" { self.role.as_sent() } else { "member" },
             flow: form_urlencoded::parse(frame.flow.query().as_bytes()).into_owned().collect(),
@@ -292,6 +296,17 @@ impl MembersForm {
         };
         page.show(status, &template)
     }
+}
+
+/// Returns `branding.upgradeUrl`. For a user with several organizations, it selects this one in the application.
+/// Otherwise they could pay for the organization in which they have last worked there.
+async fn upgrade_address(selected: &Selected) -> Result<Option<String>, Error> {
+    let Some(address) = &selected.page.frame.branding.upgrade else { return Ok(None) };
+    let has_several = super::memberships(&selected.call).await?.len() > 1;
+    Ok(Some(match Url::parse(address) {
+        Ok(url) if has_several => with_organization(url, selected.organization.id).into(),
+        _ => address.clone(),
+    }))
 }
 
 /// Returns the invitations that the page follows, and the states of their mails.
