@@ -75,7 +75,9 @@ fn document(app: &App, public_url: &str) -> OpenApi {
     }
     let cookie = "The session of an administrator; with the prefix `__Host-` under HTTPS";
     let cookie = ApiKeyValue::with_description(ConsoleCookie::SESSION_NAME, cookie);
-    let header = ApiKeyValue::with_description("X-Janua-Console", "`1`, beside the cookie");
+    let purpose =
+        "The console sends `1` with its cookie, to prove that no other site has made the request";
+    let header = ApiKeyValue::with_description("X-Janua-Console", purpose);
     let components = ComponentsBuilder::new()
         .schemas_from_iter(schemas)
         .security_scheme("accessToken", bearer("The access token of a session", Some("JWT")))
