@@ -15,14 +15,11 @@ use tokio::sync::watch;
 
 /// Newest data version that this program supports: that of its newest command, field or rule.
 pub const NEWEST: u16 = 3;
-/// Newest data version of a release. The formats and rules of a later one may still change.
-pub const RELEASED: u16 = 2;
+/// Newest data version of a release. The formats and rules of a later one may still change,
+/// so an existing cluster rises above it only with `cluster.max_data_version`.
+pub const RELEASED: u16 = 3;
 /// The oldest supported data version, with which every cluster starts.
 pub const OLDEST: u16 = 3;
-
-/// The version to which an existing cluster rises without `cluster.max_data_version`. No cluster can
-/// stay below [`OLDEST`], so that version counts even before its release.
-pub const DEFAULT_TARGET: u16 = if RELEASED > OLDEST { RELEASED } else { OLDEST };
 
 /// End of each message that refuses a data directory, a backup or a node of a version below [`OLDEST`].
 pub const OLDER_DATA_HELP: &str =

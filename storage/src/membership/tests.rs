@@ -8,7 +8,7 @@ use janua_base::node_clock::NodeClock;
 use janua_base::records::Records;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::transaction::Transaction;
-use janua_base::version::{DEFAULT_TARGET, NEWEST, OLDEST, TooNew, TooOld};
+use janua_base::version::{NEWEST, OLDEST, RELEASED, TooNew, TooOld};
 use janua_engine::link::ProcessInfo;
 use janua_engine::{ClusterListener, Components, Logic, Options, Payload};
 use janua_state::cluster::Join;
@@ -315,7 +315,7 @@ async fn an_existing_cluster_rises_to_an_unreleased_version_only_with_the_settin
     let first = Member::start(directory(), identity(1, BTreeMap::new()), OLDEST).await;
     until("the first node is a member", || first.has_versions(OLDEST, &[OLDEST])).await;
     let first = first.restart_without_setting().await;
-    until("it runs the later program", || first.has_versions(DEFAULT_TARGET, &[LATER])).await;
+    until("it runs the later program", || first.has_versions(RELEASED, &[LATER])).await;
     let joined = first.join("node-2", LATER).await.expect("a place");
     let second =
         Member::start_without_setting(directory(), identity(joined.node, joined.peers)).await;
@@ -325,7 +325,7 @@ async fn an_existing_cluster_rises_to_an_unreleased_version_only_with_the_settin
     })
     .await;
     let status = first.membership.status().await.expect("a status");
-    assert_eq!((status.agreed, status.version_advice()), (DEFAULT_TARGET, None));
+    assert_eq!((status.agreed, status.version_advice()), (RELEASED, None));
     assert!(first.awaited_nodes().await.is_empty());
 
     // Only the follower receives the setting.

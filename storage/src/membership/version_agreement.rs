@@ -15,7 +15,7 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::task;
-use janua_base::version::{DEFAULT_TARGET, OLDEST, TooOld};
+use janua_base::version::{OLDEST, RELEASED, TooOld};
 use janua_state::cluster::{
     self, AgreeOnVersion, Exclusions, Node, NodeState, PlacementSettings, SetPlacement,
     SetShardMap, ShardMap, Topology,
@@ -85,7 +85,7 @@ impl Inner {
         if self.options.founded {
             self.shards.data_versions().supported()
         } else {
-            self.options.max_data_version.unwrap_or(DEFAULT_TARGET)
+            self.options.max_data_version.unwrap_or(RELEASED)
         }
     }
 
@@ -95,7 +95,7 @@ impl Inner {
     /// version would rise at an unpredictable time, whenever that node wins an election.
     async fn propose_unreleased_version(&self, nodes: &[Node]) -> Duration {
         let version = self.target_version();
-        if version <= DEFAULT_TARGET.max(self.shards.data_versions().agreed()) {
+        if version <= RELEASED.max(self.shards.data_versions().agreed()) {
             return NOW_AND_THEN;
         }
         if version <= self.supported_by_all(nodes) {

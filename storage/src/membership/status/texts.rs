@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use janua_base::version::{DEFAULT_TARGET, NEWEST};
+use janua_base::version::{NEWEST, RELEASED};
 use janua_engine::Shards;
 use janua_state::cluster::Node;
 
@@ -71,19 +71,16 @@ pub(super) fn awaited_nodes(nodes: &[Node], target: u16) -> Vec<String> {
 
 /// Returns the version that all nodes should support. One beyond this program's `newest` counts as released.
 fn awaited_version(supported: impl IntoIterator<Item = u16>, target: u16, newest: u16) -> u16 {
-    supported
-        .into_iter()
-        .filter(|version| *version > newest)
-        .fold(target.max(DEFAULT_TARGET), u16::max)
+    supported.into_iter().filter(|version| *version > newest).fold(target.max(RELEASED), u16::max)
 }
 
 impl Status {
     /// Returns the advice for a cluster with an unreleased data version.
     pub fn version_advice(&self) -> Option<String> {
-        (self.agreed > DEFAULT_TARGET).then(|| {
+        (self.agreed > RELEASED).then(|| {
             format!(
                 "data version {} is unreleased, so a later program may not open this data: for production, \
-                 create the cluster with a release, or with cluster.max_data_version = {DEFAULT_TARGET}",
+                 create the cluster with a release, or with cluster.max_data_version = {RELEASED}",
                 self.agreed
             )
         })
@@ -186,8 +183,8 @@ mod tests {
 
     #[test]
     fn an_unreleased_version_is_awaited_only_with_the_setting() {
-        let next = DEFAULT_TARGET + 1;
-        assert_eq!(awaited_version([DEFAULT_TARGET, next], DEFAULT_TARGET, next), DEFAULT_TARGET);
-        assert_eq!(awaited_version([DEFAULT_TARGET, next], next, next), next);
+        let next = RELEASED + 1;
+        assert_eq!(awaited_version([RELEASED, next], RELEASED, next), RELEASED);
+        assert_eq!(awaited_version([RELEASED, next], next, next), next);
     }
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use janua_base::version::{NEWEST, OLDEST, RELEASED};
+use janua_base::version::{NEWEST, RELEASED};
 use janua_tests::cluster::{Cluster, Status};
 use janua_tests::issuer::Issuer;
 use janua_tests::{Node, damage, program, wait};
@@ -136,7 +136,7 @@ impl Nodes {
     pub async fn expect_agreed_version(&self) {
         let version = if self.is_upgraded() { NEXT.into() } else { self.old_version };
         // An old program between two releases may have an unreleased version.
-        let is_released = self.is_upgraded() || version <= u64::from(RELEASED.max(OLDEST));
+        let is_released = self.is_upgraded() || version <= u64::from(RELEASED);
         for number in 1..=3 {
             let is_expected = |status: &Status| {
                 status.0["agreedVersion"] == version
