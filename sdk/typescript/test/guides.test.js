@@ -130,11 +130,14 @@ test('the steps of the guide about organizations work', async () => {
 
 test('the steps of the guide about seats and plans work', async () => {
   const [tenant, program] = [await createTenant(), process.env.JANUA_PROGRAM ?? '../../target/debug/janua'];
+  let output = '';
   for (const { language, code } of await blocksOf('seats-and-plans')) {
-    const command = code.replace('janua tenant set default', `"$0" tenant set ${tenant.id}`);
-    if (language === 'sh') execFileSync('sh', ['-c', command, program]);
+    const command = code
+      .replace('janua tenant set default', `"$0" tenant set ${tenant.id}`)
+      .replace('janua key create', `"$0" key create --tenant ${tenant.id}`);
+    if (language === 'sh') output += execFileSync('sh', ['-c', command, program]);
   }
-  process.env.JANUA_SECRET_KEY = tenant.secretKey;
+  [process.env.JANUA_SECRET_KEY] = output.match(/jsk_[\w-]+/);
   const guide = await import('../examples/plans.js');
   const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
   const { janua } = await signUp({ apiKey: tenant.publishableKey });
