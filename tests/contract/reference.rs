@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use janua_tests::{endpoints, reference};
 
-/// Returns the endpoints of this version from the reference and its completion.
+/// The endpoints of the original specification and its first additions, which must never disappear. A new endpoint
+/// needs no entry.
 const SERVED: &[(&str, &str)] = &[
     ("POST", "/auth/register"),
     ("POST", "/auth/login"),
