@@ -18,7 +18,7 @@ pub fn capability() -> Capability {
         get("/users/me/devices", Access::Session, Limit::Api, list)
             .describes("List the devices of the current user"),
         delete("/users/me/devices/{deviceId}", Access::Session, Limit::Revocation, remove)
-            .describes("End the token of a device; its sessions continue"),
+            .describes("Revoke the token of a device; its sessions continue"),
     ])
     .with_path_example("deviceId", "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }

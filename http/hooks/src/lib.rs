@@ -46,7 +46,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Delete a hook")
             .errors(&[Code::ManagedResource]),
         post("/hooks/{point}/test", WRITE, Limit::Api, test)
-            .describes("Call a hook about test@example.com"),
+            .describes("Send a hook a test call for test@example.com"),
         post("/hooks/{point}/rotate-secret", WRITE, Limit::Api, rotate_secret)
             .describes("Replace the secret; calls are signed with both for 24 hours"),
     ]

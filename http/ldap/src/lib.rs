@@ -53,7 +53,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Delete an LDAP connection, which blocks its users")
             .errors(&[Code::ManagedResource]),
         post("/ldap-connections/{ldapId}/test", WRITE, Limit::Api, test)
-            .describes("Try the steps of a login; it counts in the lockout"),
+            .describes("Test a login at the directory; a wrong password counts toward the lockout"),
     ]
 }
 

@@ -21,7 +21,7 @@ use crate::{READ, WRITE};
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/ldap-connections/{ldapId}/sync", WRITE, Limit::Api, start)
-            .describes("Start a run, or confirm a held one")
+            .describes("Start a sync, or confirm one that waits because it would remove many users")
             .errors(&[Code::RunInProgress]),
         get("/ldap-connections/{ldapId}/runs", READ, Limit::Api, list)
             .describes("List the last runs, newest first"),

@@ -109,6 +109,7 @@ impl<'a> Sessions<'a> {
         let devices = tokens.into_iter().rev().map(|token| KnownDevice {
             id: token.device,
             remembered_until: token.remembered_until(&policy, now),
+            // A session does not store its device token, but one login writes both with the same time.
             is_current: token.issued == caller.active.session.authenticated,
             last_login: token.issued,
             user_agent: token.user_agent,

@@ -23,8 +23,9 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .describes("Suspend a tenant; it rejects requests and sends nothing"),
         post("/admin/tenants/{tenantId}/reactivate", Access::Operator, Limit::Api, reactivate)
             .describes("End the suspension of a tenant, and cancel its deletion"),
-        post("/admin/tenants/{tenantId}/resume", Access::Operator, Limit::Api, resume)
-            .describes("Let a restored copy call its webhooks, hooks, mail server and directories"),
+        post("/admin/tenants/{tenantId}/resume", Access::Operator, Limit::Api, resume).describes(
+            "Resume the webhooks, hooks, mail and directories of a restored copy of a tenant",
+        ),
         post("/admin/tenants/{tenantId}/sign-out", Access::Operator, Limit::Api, sign_out)
             .describes("End all sessions, OAuth tokens, single-use tokens and signing keys"),
         post("/admin/tenants/{tenantId}/move", Access::Operator, Limit::Api, start_move)

@@ -67,7 +67,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         post("/users/{userId}/unlock", SUPPORT, Limit::Api, unlock)
             .describes("Unlock a user after failed logins"),
         post("/users/{userId}/reset", WRITE, Limit::Api, reset)
-            .describes("Reset an account: end all its login methods, factors, sessions and grants, and all that it has issued")
+            .describes("Reset a stolen account: remove its login methods, and revoke its sessions, keys and invitations")
             .errors(&[Code::ManagedByDirectory]),
         delete("/users/{userId}/mfa", SUPPORT, Limit::Api, reset_mfa).describes(
             "Remove the authenticator app, backup codes and passkeys of a user, and end all sessions",

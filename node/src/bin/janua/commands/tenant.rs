@@ -210,7 +210,7 @@ pub enum TenantCommand {
     /// Restore one tenant from a backup, while the other tenants stay online
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore(RestoreTenant),
-    /// Let a restored copy call its webhooks, hooks, mail server and directories
+    /// Resume the webhooks, hooks, mail and directories of a restored copy of a tenant
     #[command(after_help = "Example:\n  janua tenant resume staging")]
     Resume(Named),
     /// Sign out all users of a tenant: revoke its sessions, OAuth tokens, single-use tokens and signing keys

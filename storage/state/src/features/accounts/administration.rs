@@ -321,7 +321,7 @@ impl Command for EndSessions {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         let ended = sessions::end_all(context, &mut user, None, EndReason::Revoked)?;
-        device_tokens::forget_all(context, self.user)?;
+        device_tokens::require_second_factor(context, self.user)?;
         proofs::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)

@@ -138,7 +138,7 @@ pub(crate) fn end_all(context: &mut ApplyContext<'_, '_>, user: UserId) {
 }
 
 /// Makes all devices of a user present a second factor again.
-pub(crate) fn forget_all(
+pub(crate) fn require_second_factor(
     context: &mut ApplyContext<'_, '_>,
     user: UserId,
 ) -> Result<(), StorageError> {

@@ -26,7 +26,8 @@ impl DeviceTokens {
     }
 }
 
-/// The number of a tenant's sign-outs. Each one ends all remembered devices, without a visit of their users.
+/// The number of a tenant's sign-outs. A device is remembered only under the number that was current at its login,
+/// so one write makes the devices of all users present a second factor again.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct SignOuts(pub u32);
 

@@ -132,7 +132,7 @@ impl Command for RevokeOthers {
         let mut user = context.user()?;
         let session = self.cookie.replace(context, &mut user, EndReason::Revoked)?;
         let ended = end_all(context, &mut user, Some(session), EndReason::Revoked)?;
-        device_tokens::forget_all(context, user.profile.id)?;
+        device_tokens::require_second_factor(context, user.profile.id)?;
         proofs::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)
