@@ -200,7 +200,7 @@ pub struct NewClient {
     /// Protect the application at this origin through its reverse proxy
     #[arg(long, value_name = "ORIGIN", value_parser = forward_auth)]
     forward_auth: Option<Value>,
-    /// How the client authenticates; use `none` for a public client
+    /// Authentication method of the client; use `none` for a public client
     #[arg(long, value_name = "METHOD", default_value = "client_secret_basic")]
     #[arg(default_value_if("forward_auth", ArgPredicate::IsPresent, "none"))]
     #[arg(value_parser = ["client_secret_basic", "client_secret_post", "private_key_jwt", "federated_jwt", "none"])]
