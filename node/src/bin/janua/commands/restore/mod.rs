@@ -4,6 +4,7 @@ mod key_change;
 mod moment;
 mod present_keys;
 mod source;
+mod spool;
 pub mod tenant;
 
 use std::collections::BTreeMap;

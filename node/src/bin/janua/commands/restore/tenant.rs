@@ -5,8 +5,7 @@
 //! node.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{self, BufRead, BufReader, BufWriter, Seek, Write};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process;
 use std::time::Duration;
@@ -14,20 +13,15 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
-use janua_base::codec;
 use janua_base::encryption::Key;
-use janua_base::error::StorageError;
-use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::ids::TenantId;
 use janua_base::task;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::RangeHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
-use janua_openid_state::SamlKeys;
 use janua_services::clock::{Clock, SystemClock};
-use janua_state::cluster::moves::CopiedRecord;
-use janua_state::cluster::restores::{check_record, credential_name};
-use janua_state::frame::record::{self, Record, Restoration};
-use janua_state::identity::tenants::{PublicAddress, Tenant, TenantDomain};
+use janua_state::frame::record::Record;
+use janua_state::identity::tenants::{PublicAddress, Tenant};
 use janua_storage::restore::tenant::{Selection, read_tenant};
 use janua_storage::restore::{ArchiveSummary, RestoreError, RestorePoint, exact};
 use reqwest::{Method, StatusCode};
@@ -39,6 +33,7 @@ use tokio::time::{Instant, sleep};
 use super::key_change::KeyChange;
 use super::present_keys::PresentKeys;
 use super::source::LocalBackup;
+use super::spool::Spool;
 use crate::commands::backup::{KeySource, save_tenant};
 use crate::failure::{Failure, failed};
 use crate::output::{print_error, shell_word};
@@ -51,9 +46,6 @@ const PATH: &str = "/admin/tenant-restores";
 
 const UNREAD_KEYS: &str = "Nothing was replaced, because the tenant's present keys cannot be read. \
     See `janua cluster status`, or renew them with --new-key.";
-
-/// Size of records at which a request ends.
-const REQUEST_BYTES: usize = 256 * 1024;
 
 /// Pause before a request is repeated, and the interval between two lines about the progress.
 const POLL: Duration = Duration::from_millis(50);
@@ -142,88 +134,6 @@ struct RestoredTenant {
     storage_quota: Option<u64>,
     public_url: Option<String>,
     issuer_path: Option<String>,
-}
-
-/// The verified records of a tenant, in a temporary file with one line for each request.
-struct Spool {
-    file: BufWriter<File>,
-    requests: usize,
-    pending: Vec<CopiedRecord>,
-    pending_bytes: usize,
-    tenant: Option<Tenant>,
-    credentials: BTreeMap<&'static str, u64>,
-    has_saml_keys: bool,
-    domain: TenantDomain,
-}
-
-impl Spool {
-    fn new() -> io::Result<Self> {
-        let (pending, tenant, credentials, has_saml_keys) = Default::default();
-        let file = BufWriter::new(tempfile::tempfile()?);
-        Ok(Self {
-            file,
-            requests: 0,
-            pending,
-            pending_bytes: 0,
-            tenant,
-            credentials,
-            has_saml_keys,
-            domain: TenantDomain::default(),
-        })
-    }
-
-    fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), StorageError> {
-        if check_record(key, value)? == Restoration::Omitted {
-            return Ok(());
-        }
-        match record::type_of(key).map(|(_, kind)| kind) {
-            Some(Tenant::KIND) => self.tenant = Some(record::decode(value)?),
-            Some(TenantDomain::KIND) => self.domain = record::decode(value)?,
-            Some(SamlKeys::KIND) => self.has_saml_keys = true,
-            _ => {}
-        }
-        if let Some(name) = credential_name(key) {
-            *self.credentials.entry(name).or_default() += 1;
-        }
-        if self.pending_bytes >= REQUEST_BYTES {
-            self.write_request()?;
-        }
-        self.pending_bytes += key.len() + value.len();
-        self.pending.push(CopiedRecord { key: key.to_vec(), value: value.to_vec() });
-        Ok(())
-    }
-
-    fn write_request(&mut self) -> Result<(), StorageError> {
-        let records = codec::encode(&std::mem::take(&mut self.pending))?;
-        (self.requests, self.pending_bytes) = (self.requests + 1, 0);
-        Ok(writeln!(self.file, "{}", STANDARD.encode(records))?)
-    }
-
-    /// Returns the records under another key.
-    fn convert(
-        &mut self,
-        change: &mut KeyChange,
-        tenant: TenantNumber,
-    ) -> Result<Self, StorageError> {
-        let mut converted = Self::new()?;
-        for line in self.lines()? {
-            let bytes = STANDARD.decode(line?).map_err(io::Error::other)?;
-            let records: Vec<CopiedRecord> = codec::decode(&bytes)?;
-            for CopiedRecord { key, value } in records {
-                converted.add(&key, &change.convert(&key, value)?)?;
-            }
-        }
-        for CopiedRecord { key, value } in change.added_records(tenant)? {
-            converted.add(&key, &value)?;
-        }
-        converted.write_request()?;
-        Ok(converted)
-    }
-
-    fn lines(&mut self) -> io::Result<impl Iterator<Item = io::Result<String>>> {
-        self.file.rewind()?;
-        Ok(BufReader::new(self.file.get_ref()).lines())
-    }
 }
 
 impl RestoreTenant {
