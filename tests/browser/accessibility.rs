@@ -10,8 +10,9 @@ use serde_json::json;
 
 use crate::mail::link_to;
 
-/// Asserts that axe-core finds no violation on the current page.
+/// Asserts that axe-core finds no violation on the current page. `page` also names its screenshots.
 pub async fn has_no_barriers(browser: &Browser, page: &str) {
+    browser.save_screenshots(page).await;
     let barriers = browser.accessibility_violations().await;
     assert!(barriers.is_empty(), "{page}: {barriers:#?}");
 }
@@ -55,9 +56,9 @@ async fn the_pages_have_no_accessibility_violations() {
     browser.fill("password", PASSWORD).await;
     browser.press("Create account").await;
     browser.expect_heading("Your account").await;
-    has_no_barriers(&browser, "/ui/account").await;
+    has_no_barriers(&browser, "a new account").await;
     browser.open("/ui/passkeys").await;
-    has_no_barriers(&browser, "/ui/passkeys").await;
+    has_no_barriers(&browser, "/ui/passkeys without a passkey").await;
     browser.open("/ui/sign-in").await;
     browser.sign_in(&alice.email, PASSWORD).await;
     browser.expect_heading("Two-step verification").await;
@@ -69,7 +70,7 @@ async fn the_pages_have_no_accessibility_violations() {
     has_no_barriers(&browser, "/ui/mfa with an app that may be a stranger's").await;
     browser.confirm("Remove it and sign in").await;
     browser.expect_heading("Choose a new password").await;
-    has_no_barriers(&browser, "/ui/password").await;
+    has_no_barriers(&browser, "/ui/password after a reset").await;
     let new = json!({ "email": "new@example.com", "password": PASSWORD, "requiredActions": ["set_password"] });
     node.manage(Method::POST, "/users", new).await.expect_ok(201);
     browser.open("/ui/sign-in").await;

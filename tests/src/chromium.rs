@@ -3,6 +3,7 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -247,13 +248,32 @@ impl Browser {
         self.call_driver(Method::POST, &path, json!({ "isUserVerified": recognised })).await;
     }
 
-    /// Takes a screenshot for visual checks.
-    pub async fn screenshot(&self) -> Vec<u8> {
-        self.client.screenshot().await.expect("a picture")
+    /// Saves pictures of the page if `SCREENSHOTS` names a directory: light and dark, on a desktop and on a phone.
+    pub async fn save_screenshots(&self, page: &str) {
+        let Some(directory) = std::env::var_os("SCREENSHOTS") else { return };
+        let name = page.trim_start_matches('/').replace(|c: char| !c.is_alphanumeric(), "-");
+        for (screen, width) in [("desktop", 1100), ("phone", 375)] {
+            self.emulate_screen(width, 700).await;
+            let height = self.run_script("return document.documentElement.scrollHeight").await;
+            self.emulate_screen(width, height.as_u64().expect("a height")).await;
+            for scheme in ["dark", "light"] {
+                self.set_dark_mode(scheme == "dark").await;
+                let picture = self.client.screenshot().await.expect("a picture");
+                let file = Path::new(&directory).join(format!("{name}-{screen}-{scheme}.png"));
+                std::fs::write(file, picture).expect("SCREENSHOTS is an existing directory");
+            }
+        }
+        self.devtools("Emulation.clearDeviceMetricsOverride", json!({})).await;
+    }
+
+    async fn emulate_screen(&self, width: u64, height: u64) {
+        let screen =
+            json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
+        self.devtools("Emulation.setDeviceMetricsOverride", screen).await;
     }
 
     /// Switches between dark and light colour scheme.
-    pub async fn set_dark_mode(&self, dark: bool) {
+    async fn set_dark_mode(&self, dark: bool) {
         let value = if dark { "dark" } else { "light" };
         let features = json!([{ "name": "prefers-color-scheme", "value": value }]);
         let params = json!({ "features": features });
