@@ -156,6 +156,9 @@ impl Callgrind {
         let mut setup = setup.with("http.request_timeout", "10min").with_launcher(&[
             "valgrind",
             "--tool=callgrind",
+            // Valgrind runs one thread at a time. The first threads of sled's pool spin until their creator has built
+            // the queue. Without fair turns they can starve it, which adds a billion instructions to the count.
+            "--fair-sched=yes",
             "--instr-atstart=no",
             "--callgrind-out-file=dump",
             "--vgdb-prefix=./vgdb",
