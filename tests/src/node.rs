@@ -268,8 +268,12 @@ fn text(value: &Value) -> String {
 }
 
 /// Creates a client with its own connections.
+///
+/// It discards an idle connection before a node does (`http.idle_timeout`, 75 seconds). A test that waits for
+/// a command does not notice a closed connection, and its next request on it would fail.
 pub fn client() -> reqwest::Client {
     let client = reqwest::Client::builder()
+        .pool_idle_timeout(Duration::from_secs(60))
         .no_proxy()
         .resolve("acme.localhost", ([127, 0, 0, 1], 0).into())
         .tls_danger_accept_invalid_certs(true)

@@ -6,6 +6,9 @@ import { Provider } from 'oidc-provider';
 
 const { clients, person } = JSON.parse(process.argv[2]);
 const server = createServer();
+// By default Node.js closes a connection after about five idle seconds. A test that waits for a command
+// does not notice that, and would send its next request on the closed connection.
+server.keepAliveTimeout = 0;
 await new Promise((ready) => server.listen(0, '127.0.0.1', ready));
 const issuer = `http://127.0.0.1:${server.address().port}`;
 

@@ -7,6 +7,9 @@ import { SAML } from "@node-saml/node-saml";
 
 const [metadataUrl, options = "{}"] = process.argv.slice(2);
 const server = createServer().listen(0, "127.0.0.1");
+// By default Node.js closes a connection after about five idle seconds. A test that waits for a command
+// does not notice that, and would send its next request on the closed connection.
+server.keepAliveTimeout = 0;
 await once(server, "listening");
 const origin = `http://127.0.0.1:${server.address().port}`;
 let saml, profile;
