@@ -4,6 +4,8 @@
 slow='binary(cluster) | binary(safety) | binary(browser) | binary(journeys) | binary(sdk)'
 max_seconds=3600
 max_flaky=3
+# An exit status of the runner.
+no_tests_selected=4
 
 # Runs one part, and adds its failed tests to $logs/failed. The arguments are its name, and those of the runner.
 # It fails only if the runner has, because a failure without the name of a test can get no second chance.
@@ -54,7 +56,12 @@ repeat_failed_tests() {
   for test in "${failed[@]}"; do
     read -r binary test <<<"$test"
     local alone=(tests/run all --profile second-chance --no-tests=fail -E "binary_id(=$binary) & test(=$test)")
-    if step "$test, alone" "${alone[@]}" && step "$test, alone again" "${alone[@]}"; then
+    local status=0
+    step "$test, alone" "${alone[@]}" && step "$test, alone again" "${alone[@]}" || status=$?
+    if [ "$status" = "$no_tests_selected" ]; then
+      echo "NOT REPEATED: $binary $test is not in the profile second-chance" >>"$logs/notes"
+    fi
+    if [ "$status" = 0 ]; then
       echo 1 >>"$logs/passed"
       echo "FLAKY, find its cause: $binary $test failed once, and then passed twice alone" >>"$logs/notes"
     else

@@ -5,7 +5,7 @@ use std::process::Command;
 use janua_tests::program::workspace;
 
 /// Each part has ten tests, and takes `PART_SECONDS`. The tests in `FAILING` fail in the quick part.
-/// Alone, only those with "flaky" in their names pass.
+/// Alone, only those with "flaky" in their names pass, and those with "strict" are not selected.
 const RUN: &str = r#"
 set -euo pipefail
 . .ci/tests.sh
@@ -13,6 +13,7 @@ logs=$1
 git() { echo 0; }
 step() {
   case $1 in
+    *strict*alone*) return 4 ;;
     *alone*) [[ $1 = *flaky* ]]; return ;;
     quick*) local failing=($FAILING) ;;
     *) local failing=() ;;
@@ -56,6 +57,14 @@ fn a_test_that_does_not_pass_alone_fails_the_run() {
     let (is_green, summary) = run("a::flaky b::broken", 0);
     assert!(!is_green && summary.contains("FAILED: janua-tests::api b::broken"), "{summary}");
     assert!(summary.ends_with("the reason\n29 passed, 1 failed\n"), "{summary}");
+}
+
+#[test]
+fn the_summary_names_a_test_that_gets_no_second_chance() {
+    let (is_green, summary) = run("a::strict b::broken", 0);
+    assert!(!is_green && summary.ends_with("28 passed, 2 failed\n"), "{summary}");
+    assert!(summary.contains("NOT REPEATED: janua-tests::api a::strict"), "{summary}");
+    assert!(!summary.contains("NOT REPEATED: janua-tests::api b::broken"), "{summary}");
 }
 
 #[test]
