@@ -237,6 +237,19 @@ async fn a_form_of_another_site_is_rejected() {
 }
 
 #[tokio::test]
+async fn a_forbidden_change_is_not_reported_as_an_expired_form() {
+    let node = Node::start().await;
+    node.register("alice").await;
+    let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
+    visitor.submit("/ui/sign-in", &[("email", "alice@example.com"), ("password", PASSWORD)]).await;
+    visitor.go_to("/ui/profile").await;
+    node.configure(json!({ "account": { "editable": [] } })).await;
+    visitor.submit("/ui/profile", &[("action", "save"), ("firstName", "Alicia")]).await;
+    assert_eq!(visitor.page.status, 403);
+    visitor.expect_text("You do not have permission to do this.");
+}
+
+#[tokio::test]
 async fn opening_a_mailed_link_does_not_consume_it() {
     let node = node_with_application().await;
     let alice = node.register_verified("alice").await;

@@ -130,8 +130,8 @@ impl ErrorPage {
             Code::ServiceUnavailable => t.unavailable.clone(),
             Code::InternalError => t.broken.clone(),
             _ if error.is(&Rejection::RestrictedSession) => t.restricted_lead.clone(),
-            Code::InsufficientPermissions => t.stale_form.clone(),
-            Code::AccountSuspended => t.not_allowed.clone(),
+            _ if error.is_stale_form() => t.stale_form.clone(),
+            Code::InsufficientPermissions | Code::AccountSuspended => t.not_allowed.clone(),
             _ => form_errors::text(error, &frame).unwrap_or_else(|| t.bad_request.clone()),
         };
         // If the query itself caused the error, a link with the same query would fail too.

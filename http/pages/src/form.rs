@@ -9,14 +9,14 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::HeaderMap;
 use janua_base::username::Username;
 use janua_http::browser::same_origin::is_same_origin;
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::types::fields::{self, FieldValue};
 use sha2::{Digest, Sha256};
 
 /// Rejects a form that another site has sent, or that was issued to another browser.
 pub fn guard(headers: &HeaderMap, cookie: Option<&str>, sent: &str) -> Result<(), Error> {
     let given = cookie.is_some_and(|cookie| digest(cookie) == digest(sent));
-    if given && is_same_origin(headers) { Ok(()) } else { Err(stale()) }
+    if given && is_same_origin(headers) { Ok(()) } else { Err(Error::stale_form()) }
 }
 
 /// Returns the text of an optional field without the spaces around it; `None` if it is empty.
@@ -27,12 +27,6 @@ pub fn optional(text: &str) -> Option<String> {
 /// Returns the username that a visitor has chosen; `None` for an empty field.
 pub(crate) fn chosen_username(field: &fields::Username) -> Result<Option<Username>, Error> {
     optional(field.as_sent()).map(|_| field.checked("username")).transpose()
-}
-
-/// Creates the error for a form that was issued to another browser or has expired.
-pub fn stale() -> Error {
-    let message = "The form has expired, or belongs to another browser; open its page again";
-    Error::new(Code::InsufficientPermissions, message)
 }
 
 /// Returns a value that binds a redirect flow to the browser with this cookie. It does not reveal

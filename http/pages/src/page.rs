@@ -282,7 +282,7 @@ impl Page {
         if self.has_cookie && self.browser_binding() == browser_binding {
             Ok(())
         } else {
-            Err(form::stale())
+            Err(Error::stale_form())
         }
     }
 

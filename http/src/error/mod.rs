@@ -60,6 +60,7 @@ struct Parts {
     limit_status: Option<RateLimitStatus>,
     closes: bool,
     is_outcome_unknown: bool,
+    is_stale_form: bool,
     retry_reason: Option<RetryReason>,
 }
 
@@ -76,6 +77,7 @@ impl Error {
             limit_status: None,
             closes: false,
             is_outcome_unknown: false,
+            is_stale_form: false,
             retry_reason: None,
         }))
     }
@@ -138,6 +140,19 @@ impl Error {
     pub fn operator_required() -> Self {
         let message = "Only the operator token may do this; send it as Authorization: Bearer jop_…";
         Self::new(Code::InsufficientPermissions, message)
+    }
+
+    /// Creates a 403 error for a form that was issued to another browser or has expired.
+    pub fn stale_form() -> Self {
+        let message = "The form has expired, or belongs to another browser; open its page again";
+        let mut error = Self::new(Code::InsufficientPermissions, message);
+        error.0.is_stale_form = true;
+        error
+    }
+
+    /// True if a reload of the form's page resolves this error. Its code also stands for a missing permission.
+    pub fn is_stale_form(&self) -> bool {
+        self.0.is_stale_form
     }
 
     /// Creates a 404 error, for a resource that does not exist or that the caller may not access.
