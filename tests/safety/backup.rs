@@ -53,7 +53,7 @@ async fn a_backup_under_load_contains_all_earlier_writes() {
     })
     .await;
     let writers = Writers::start(&node.api, "during", 64);
-    janua_tests::write_records::pause(std::time::Duration::from_secs(1)).await;
+    writers.write_beyond(64, std::time::Duration::from_secs(1)).await;
     let backup = Backup::of(&node, node.directory()).await;
     let after = node.register("after").await;
     node.kill_9();

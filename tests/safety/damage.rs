@@ -49,7 +49,7 @@ impl History {
 
 async fn write_accounts(node: &Node, name: &str) -> Vec<AccountRecord> {
     let writers = Writers::start(&node.api, name, 16);
-    write_records::pause(Duration::from_millis(500)).await;
+    writers.write_beyond(16, Duration::from_millis(500)).await;
     node.kill_9();
     let records = writers.records().await;
     records.into_iter().filter(|record| record.registered.is_some()).collect()

@@ -17,7 +17,7 @@ async fn every_answered_write_survives_repeated_kills() {
     let mut records = Vec::new();
     for round in 0..size(6, 20) {
         let writers = Writers::start(&node.api, &format!("round-{round}"), WRITERS);
-        write_records::pause(Duration::from_millis(50 + random.below(450))).await;
+        writers.write_beyond(20, Duration::from_millis(50 + random.below(450))).await;
         node.kill_9();
         let written = writers.records().await;
         node.restart().await;
@@ -39,7 +39,7 @@ async fn every_answered_write_survives_repeated_kills() {
 async fn a_graceful_stop_loses_nothing_either() {
     let node = Node::start().await;
     let writers = Writers::start(&node.api, "alice", 8);
-    write_records::pause(Duration::from_millis(300)).await;
+    writers.write_beyond(8, Duration::from_millis(300)).await;
     assert_eq!(node.stop().await, Some(0));
     let records = writers.records().await;
     node.restart().await;

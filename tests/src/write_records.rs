@@ -1,5 +1,7 @@
 //! Writers that record acknowledged writes, and checks of these records.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -33,31 +35,51 @@ pub enum Logout {
 }
 
 /// Writers that use one node until it stops.
-pub struct Writers(JoinSet<Vec<AccountRecord>>);
+pub struct Writers {
+    tasks: JoinSet<Vec<AccountRecord>>,
+    /// Number of accounts whose registration was acknowledged.
+    accounts: Arc<AtomicUsize>,
+}
 
 impl Writers {
     /// Starts `count` writers, whose accounts have addresses with the prefix `name`.
     pub fn start(api: &Api, name: &str, count: usize) -> Self {
-        let mut writers = JoinSet::new();
+        let mut tasks = JoinSet::new();
+        let accounts = Arc::new(AtomicUsize::new(0));
         for number in 0..count {
             let api = api.over_new_connections();
             let name = format!("{name}-{number}");
-            writers.spawn(async move { write_until_gone(&api, &name).await });
+            let accounts = accounts.clone();
+            tasks.spawn(async move { write_until_gone(&api, &name, &accounts).await });
         }
-        Self(writers)
+        Self { tasks, accounts }
+    }
+
+    /// Waits until `count` accounts are acknowledged, and then for `pause`, while the writers continue.
+    ///
+    /// A pause alone would leave a busy machine with too few writes to check.
+    pub async fn write_beyond(&self, count: usize, pause: Duration) {
+        wait::until(&format!("{count} accounts are acknowledged"), async || {
+            (self.accounts.load(Ordering::Relaxed) >= count).then_some(())
+        })
+        .await;
+        tokio::time::sleep(pause).await;
     }
 
     /// Waits until all writers have noticed the end of the node; returns their records.
     pub async fn records(self) -> Vec<AccountRecord> {
-        self.0.join_all().await.into_iter().flatten().collect()
+        self.tasks.join_all().await.into_iter().flatten().collect()
     }
 }
 
-async fn write_until_gone(api: &Api, name: &str) -> Vec<AccountRecord> {
+async fn write_until_gone(api: &Api, name: &str, accounts: &AtomicUsize) -> Vec<AccountRecord> {
     let mut records = Vec::new();
     for number in 0.. {
         let email = format!("{name}-{number}@example.com");
         let (record, gone) = write_record(api, email, number % 3 == 0).await;
+        if record.registered.is_some() {
+            accounts.fetch_add(1, Ordering::Relaxed);
+        }
         records.push(record);
         if gone {
             break;
@@ -147,9 +169,4 @@ async fn retry_while_busy(try_once: impl AsyncFn() -> Response) -> Response {
         (answer.status != 503).then_some(answer)
     })
     .await
-}
-
-/// Pauses the test while writers write.
-pub async fn pause(time: Duration) {
-    tokio::time::sleep(time).await;
 }
