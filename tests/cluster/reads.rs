@@ -91,6 +91,10 @@ fn comparable(response: &Response) -> (u16, Value) {
                     "accessToken",
                 ];
                 object.retain(|name, _| !changes.contains(&name.as_str()));
+                // A head of the audit log is signed with the second of each request.
+                if object.contains_key("rootHash") {
+                    object.retain(|name, _| name != "time" && name != "signature");
+                }
                 object.values_mut().for_each(without_variable_fields);
             }
             Value::Array(items) => items.iter_mut().for_each(without_variable_fields),
