@@ -92,6 +92,9 @@ export async function startExample(context, name, tenant, variables = {}, proxy 
   if (build) await promisify(execFile)('node', build, { cwd, env });
 
   async function startProcess(url, env) {
+    // An uncaught error ends a test, but its function continues. Nothing would stop this process, and the
+    // runner would hang instead of reporting that error.
+    context.signal.throwIfAborted();
     const [program, ...parameters] = start(env.PORT);
     const child = spawn(program, parameters, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
     children.push(child);

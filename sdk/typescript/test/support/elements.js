@@ -35,7 +35,8 @@ export async function useElements(page, name, url, server) {
   await page.exposeFunction('report', (fault) => faults.push(fault));
   await page.addInitScript(() => addEventListener('securitypolicyviolation', (one) => report(one.violatedDirective)));
   await page.route(`${url}/`, async (route) => {
-    const response = await route.fetch();
+    // A server may close an idle connection at the moment of its next use. A browser then repeats the request too.
+    const response = await route.fetch({ maxRetries: 2 });
     const headers = { ...response.headers(), 'content-security-policy': policyOf(name, await response.text()) };
     await route.fulfill({ response, headers });
   });
