@@ -63,6 +63,8 @@ impl Writers {
             (self.accounts.load(Ordering::Relaxed) >= count).then_some(())
         })
         .await;
+        // The pause waits for no condition. It is part of the load: the writers continue, so that the
+        // caller's kill or backup meets them at an arbitrary point of a write.
         tokio::time::sleep(pause).await;
     }
 
