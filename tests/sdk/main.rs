@@ -3,7 +3,7 @@
 mod python;
 mod typescript;
 
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use janua_tests::Node;
 use janua_tests::cluster::Cluster;
@@ -30,9 +30,8 @@ async fn pass(mut tests: Command, nodes: &[&Node], keys: Keys) {
     let addresses: Vec<_> = nodes.iter().map(|node| node.api.base()).collect();
     tests.env("JANUA_URL", addresses.join(","));
     tests.env("JANUA_SECRET_KEY", keys.secret).env("JANUA_OPERATOR_TOKEN", keys.operator);
-    let running = tokio::task::spawn_blocking(move || tests.output());
-    let output = running.await.expect("the task ends").expect("the test runner starts");
-    let text =
-        [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-    assert!(output.status.success(), "{}", text.concat());
+    // The runner writes to this test's own output. Collected output would be lost if the test timed out.
+    let running = tokio::task::spawn_blocking(move || tests.stdin(Stdio::null()).status());
+    let status = running.await.expect("the task ends").expect("the test runner starts");
+    assert!(status.success(), "the SDK's tests failed with {status}; see their output");
 }
