@@ -54,11 +54,12 @@ async fn a_backup_under_load_contains_all_earlier_writes() {
     .await;
     let writers = Writers::start(&node.api, "during", 64);
     writers.write_beyond(64, std::time::Duration::from_secs(1)).await;
+    let just_before = writers.acknowledged();
     let backup = Backup::of(&node, node.directory()).await;
+    assert!(writers.acknowledged().len() > just_before.len(), "no write ended during the backup");
     let after = node.register("after").await;
     node.kill_9();
-    let pages = writers.records().await;
-    assert!(pages.len() > 64, "they wrote while the backup was taken: {}", pages.len());
+    writers.records().await;
 
     let held = checked(&backup).await;
     let of_tenant = &held["shards"][1];
@@ -80,6 +81,10 @@ async fn a_backup_under_load_contains_all_earlier_writes() {
         refreshed.expect_error(401, "session_revoked");
         let login = new.api.login(&user.email, PASSWORD).await.expect_ok(200);
         assert_eq!(login.text_of("user.id"), user.id);
+    }
+    for email in &just_before {
+        let login = new.api.login(email, PASSWORD).await;
+        assert_eq!(login.status, 200, "{email} is missing from the backup: {}", login.text);
     }
     new.api.login(&after.email, PASSWORD).await.expect_error(401, "invalid_credentials");
     new.register("someone-new").await.session.expect_active().await;

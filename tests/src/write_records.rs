@@ -1,7 +1,6 @@
 //! Writers that record acknowledged writes, and checks of these records.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -37,15 +36,15 @@ pub enum Logout {
 /// Writers that use one node until it stops.
 pub struct Writers {
     tasks: JoinSet<Vec<AccountRecord>>,
-    /// Number of accounts whose registration was acknowledged.
-    accounts: Arc<AtomicUsize>,
+    /// Addresses of the accounts whose registration was acknowledged.
+    accounts: Arc<Mutex<Vec<String>>>,
 }
 
 impl Writers {
     /// Starts `count` writers, whose accounts have addresses with the prefix `name`.
     pub fn start(api: &Api, name: &str, count: usize) -> Self {
         let mut tasks = JoinSet::new();
-        let accounts = Arc::new(AtomicUsize::new(0));
+        let accounts = Arc::new(Mutex::new(Vec::new()));
         for number in 0..count {
             let api = api.over_new_connections();
             let name = format!("{name}-{number}");
@@ -55,12 +54,17 @@ impl Writers {
         Self { tasks, accounts }
     }
 
+    /// Returns the addresses of the accounts that are acknowledged so far.
+    pub fn acknowledged(&self) -> Vec<String> {
+        self.accounts.lock().expect("no writer has panicked").clone()
+    }
+
     /// Waits until `count` accounts are acknowledged, and then for `pause`, while the writers continue.
     ///
     /// A pause alone would leave a busy machine with too few writes to check.
     pub async fn write_beyond(&self, count: usize, pause: Duration) {
         wait::until(&format!("{count} accounts are acknowledged"), async || {
-            (self.accounts.load(Ordering::Relaxed) >= count).then_some(())
+            (self.acknowledged().len() >= count).then_some(())
         })
         .await;
         // The pause waits for no condition. It is part of the load: the writers continue, so that the
@@ -74,13 +78,17 @@ impl Writers {
     }
 }
 
-async fn write_until_gone(api: &Api, name: &str, accounts: &AtomicUsize) -> Vec<AccountRecord> {
+async fn write_until_gone(
+    api: &Api,
+    name: &str,
+    accounts: &Mutex<Vec<String>>,
+) -> Vec<AccountRecord> {
     let mut records = Vec::new();
     for number in 0.. {
         let email = format!("{name}-{number}@example.com");
         let (record, gone) = write_record(api, email, number % 3 == 0).await;
         if record.registered.is_some() {
-            accounts.fetch_add(1, Ordering::Relaxed);
+            accounts.lock().expect("no writer has panicked").push(record.email.clone());
         }
         records.push(record);
         if gone {
