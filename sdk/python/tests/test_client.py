@@ -5,7 +5,7 @@ import base64
 import json
 import time
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from threading import Event
 from unittest.mock import Mock
 from uuid import uuid4
@@ -249,7 +249,7 @@ def test_access_tokens_are_accepted_if_the_clock_of_the_server_is_ahead(
     assert session
     clock = Mock()
     monkeypatch.setattr("jwt.api_jwt.datetime", clock)
-    clock.now.return_value = datetime.now(timezone.utc) - timedelta(seconds=3)
+    clock.now.return_value = datetime.now(UTC) - timedelta(seconds=3)
     janua.verify_access_token(session.access_token)
     clock.now.return_value -= timedelta(minutes=1)
     with pytest.raises(InvalidTokenError):

@@ -3,12 +3,11 @@
 import inspect
 import re
 from collections.abc import Callable, Iterable, Iterator
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from types import UnionType
-from typing import Any, Literal, Union, get_args, get_origin
+from typing import Any, Literal, Union, Unpack, get_args, get_origin, get_type_hints, is_typeddict
 
 import httpx
-from typing_extensions import Unpack, get_type_hints, is_typeddict
 
 from janua import JanuaClient
 from janua._sync.resource import List, Resource
@@ -66,7 +65,7 @@ def sample(kind: Any) -> Any:
         return get_args(kind)[0]
     if get_origin(kind) in (list, Iterable):
         return [sample(get_args(kind)[0])]
-    samples: dict[Any, Any] = {str: "a/b", int: 1, bool: True, datetime: datetime.now(timezone.utc)}
+    samples: dict[Any, Any] = {str: "a/b", int: 1, bool: True, datetime: datetime.now(UTC)}
     return samples.get(kind, {})
 
 

@@ -5,13 +5,12 @@ import hmac
 import json
 import time
 from email.message import Message
-from typing import Any
+from typing import Any, assert_type
 
 import httpx
 import pytest
 from django.http.request import HttpHeaders
 from starlette.datastructures import Headers
-from typing_extensions import assert_type
 
 from janua import InvalidSignatureError, verify_webhook
 

@@ -5,7 +5,7 @@ import threading
 from asyncio import AbstractEventLoop, sleep, to_thread
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
 from functools import wraps
-from typing import Any, NoReturn, ParamSpec, TypeVar
+from typing import Any, NoReturn
 
 import httpx
 
@@ -24,22 +24,20 @@ __all__ = [
     "to_thread",
 ]
 
-P = ParamSpec("P")
-T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], Awaitable[None]]
-_Owner = AsyncGenerator[httpx.AsyncClient, None]
+_Owner = AsyncGenerator[httpx.AsyncClient]
 
 _running: set[asyncio.Task[Any]] = set()
 
 
-def _start(work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+def _start[T](work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
     task = asyncio.create_task(work)
     _running.add(task)
     task.add_done_callback(_running.discard)
     return task
 
 
-async def completed(work: Coroutine[Any, Any, T]) -> T:
+async def completed[T](work: Coroutine[Any, Any, T]) -> T:
     """Completes the work even if the caller is cancelled."""
     return await asyncio.shield(_start(work))
 
@@ -49,7 +47,7 @@ async def run_in_background(work: Callable[[], Coroutine[Any, Any, None]], max_w
     await asyncio.wait([_start(work())], timeout=max_wait)
 
 
-def must_be_awaited(method: Callable[P, Coroutine[Any, Any, T]]) -> Callable[P, Coroutine[Any, Any, T]]:
+def must_be_awaited[**P, T](method: Callable[P, Coroutine[Any, Any, T]]) -> Callable[P, Coroutine[Any, Any, T]]:
     """Makes a check without `await` raise. A plain coroutine is true and never runs, so it would admit everybody."""
 
     @wraps(method)
@@ -61,7 +59,7 @@ def must_be_awaited(method: Callable[P, Coroutine[Any, Any, T]]) -> Callable[P, 
     return start
 
 
-class _PendingCheck(Coroutine[Any, Any, T]):
+class _PendingCheck[T](Coroutine[Any, Any, T]):
     """A coroutine without a truth value."""
 
     def __init__(self, check: Coroutine[Any, Any, T], name: str) -> None:

@@ -5,14 +5,11 @@ import ssl
 from collections.abc import Callable
 from functools import cache
 from http.cookiejar import CookieJar, DefaultCookiePolicy
-from typing import Generic, TypeVar
 
 import httpx
 
-T = TypeVar("T")
 
-
-class PerProcess(Generic[T]):
+class PerProcess[T]:
     """A value that each process creates for itself.
 
     Processes that share a connection read each other's responses. A lock that is held during a `fork` is never
@@ -37,7 +34,7 @@ class PerProcess(Generic[T]):
         return self._values.get(os.getpid())
 
 
-def for_one_process(http_client: T) -> Callable[[], T]:
+def for_one_process[T](http_client: T) -> Callable[[], T]:
     """Returns a function that provides an HTTP client only to the first process that uses it."""
     owner: dict[str, int] = {}
 
@@ -49,7 +46,7 @@ def for_one_process(http_client: T) -> Callable[[], T]:
     return provide
 
 
-def new_http_client(kind: Callable[..., T]) -> T:
+def new_http_client[T](kind: Callable[..., T]) -> T:
     """Returns an HTTP client that stores no cookies. The requests of all users share it."""
     return kind(cookies=CookieJar(DefaultCookiePolicy(allowed_domains=[])), verify=_certificates())
 

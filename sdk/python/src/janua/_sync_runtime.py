@@ -3,7 +3,6 @@
 from collections.abc import Callable
 from threading import Lock, Thread
 from time import sleep
-from typing import TypeVar
 
 import httpx
 
@@ -21,21 +20,20 @@ __all__ = [
     "to_thread",
 ]
 
-T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], None]
 
 
-def completed(result: T) -> T:
+def completed[T](result: T) -> T:
     """Returns the result. Nothing cancels a thread."""
     return result
 
 
-def must_be_awaited(method: T) -> T:
+def must_be_awaited[T](method: T) -> T:
     """Returns the method. A synchronous result needs no `await`."""
     return method
 
 
-def to_thread(work: Callable[..., T], *arguments: object) -> T:
+def to_thread[T](work: Callable[..., T], *arguments: object) -> T:
     """Does the work in the thread of the caller."""
     return work(*arguments)
 

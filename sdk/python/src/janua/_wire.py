@@ -1,12 +1,11 @@
 """Conversion of arguments to JSON and URLs."""
 
 from functools import cache
-from typing import Any
+from typing import Any, is_typeddict
 from urllib.parse import quote
 
 from pydantic import ConfigDict, TypeAdapter, with_config
 from pydantic.alias_generators import to_camel
-from typing_extensions import is_typeddict
 
 from . import params
 

@@ -4,10 +4,9 @@ import base64
 import json
 import re
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Self
 
 from pydantic import AwareDatetime, Field, ValidationError
-from typing_extensions import Self
 
 from ._model import Model
 from .errors import InvalidTokenError
@@ -70,14 +69,11 @@ class OAuthToken(VerifiedToken):
         return str(self.claims.get("scope", "")).split()
 
 
-Token = TypeVar("Token", bound=VerifiedToken)
-
-
 def claims_of(token: str) -> dict[str, Any]:
     """Returns the claims of a token without verification. A token of another form has none."""
     try:
         return dict(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "==")))
-    except (ValueError, IndexError, TypeError, AttributeError, RecursionError):
+    except ValueError, IndexError, TypeError, AttributeError, RecursionError:
         return {}
 
 
@@ -108,7 +104,7 @@ def covers(permissions: list[str], required: str) -> bool:
     )
 
 
-def read_keys(key_set: dict[str, Any]) -> "dict[str, PyJWK]":
+def read_keys(key_set: dict[str, Any]) -> dict[str, PyJWK]:
     """Returns the keys of a JSON Web Key Set by their id."""
     from jwt import PyJWK
 
@@ -142,7 +138,9 @@ def is_successor(key_id: str, known: Iterable[str]) -> bool:
     return bool(parts) and key_id.startswith(f"{parts[0][1]}.{max(int(part[2]) for part in parts) + 1}.")
 
 
-def verify(token: str, kind: type[Token], key: "PyJWK | None", audience: str | None, issuer: str | None) -> Token:
+def verify[Token: VerifiedToken](
+    token: str, kind: type[Token], key: PyJWK | None, audience: str | None, issuer: str | None
+) -> Token:
     """Verifies signature, expiry, audience and issuer of a token. The key determines the algorithm."""
     import jwt
 

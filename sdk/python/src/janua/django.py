@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache, wraps
-from typing import Any, NoReturn, TypeVar, cast
+from typing import Any, NoReturn, cast
 
 from asgiref.sync import iscoroutinefunction, sync_to_async
 from django.conf import settings
@@ -24,7 +24,6 @@ from ._web.values import SessionUser
 
 __all__ = ["JanuaMiddleware", "SessionUser", "Visitor", "require_auth"]
 
-View = TypeVar("View", bound=Callable[..., Any])
 
 _MISPLACED_GUARD = "write @require_auth(…) above the view, or request.visitor.guard(…) inside it"
 
@@ -68,7 +67,9 @@ class JanuaMiddleware:
         return head.bearer is not None and not (is_foreign and settings.SESSION_COOKIE_NAME in request.COOKIES)
 
 
-def require_auth(*permissions: str, group: str = NOT_REQUIRED, feature: str = NOT_REQUIRED) -> Callable[[View], View]:
+def require_auth[View: Callable[..., Any]](
+    *permissions: str, group: str = NOT_REQUIRED, feature: str = NOT_REQUIRED
+) -> Callable[[View], View]:
     """Returns a decorator of views. It admits users, and also access keys if it names a permission.
 
     The visitor needs all permissions, the tenant's group and the feature. Other requests receive the response of
@@ -113,7 +114,7 @@ class _Decorator:
 
     decorate: Callable[[Any], Any]
 
-    def __call__(self, view: View) -> View:
+    def __call__[View: Callable[..., Any]](self, view: View) -> View:
         return cast(View, self.decorate(view))
 
     def __bool__(self) -> NoReturn:

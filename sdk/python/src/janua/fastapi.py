@@ -1,14 +1,13 @@
 """Login for FastAPI. It needs the extra: `pip install "janua[fastapi]"`."""
 
 from dataclasses import dataclass
-from typing import Annotated, NoReturn
+from typing import Annotated, NoReturn, Unpack
 
 from fastapi import Depends, HTTPException, Response, WebSocketException, params, status
 from fastapi.security import SecurityScopes
 from starlette.datastructures import MutableHeaders
 from starlette.requests import HTTPConnection
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
-from typing_extensions import Unpack
 
 from ._async.visitor import AsyncVisitor as Visitor
 from ._async.web import AsyncWebAuth

@@ -13,11 +13,10 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from http.cookies import Morsel
 from pathlib import Path
-from typing import Any
+from typing import Any, Self, Unpack
 from uuid import uuid4
 
 import httpx
-from typing_extensions import Self, Unpack
 
 from . import JanuaClient, models, params
 

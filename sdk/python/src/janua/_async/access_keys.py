@@ -2,8 +2,7 @@
 
 import re
 import zlib
-
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._async_runtime import must_be_awaited

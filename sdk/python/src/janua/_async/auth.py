@@ -1,6 +1,6 @@
 """Login, registration and account recovery."""
 
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._requests import Request

@@ -6,10 +6,9 @@ from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 from types import TracebackType
-from typing import Any
+from typing import Any, Self, TypedDict, Unpack
 
 import httpx
-from typing_extensions import Self, TypedDict, Unpack
 
 from .._async_runtime import Connections, RefreshCallback, must_be_awaited
 from .._requests import Nodes, Options

@@ -2,9 +2,7 @@
 
 from collections.abc import AsyncIterator
 from contextlib import aclosing
-from typing import cast
-
-from typing_extensions import Unpack
+from typing import Unpack, cast
 
 from .. import models, params
 from .._async_runtime import sleep
@@ -57,7 +55,7 @@ class AsyncEvents(AsyncResource):
                             if data:
                                 yield cast(JanuaEvent, models.Event.model_validate_json(data))
                             data = ""
-            except (APIConnectionError, ServerError):
+            except APIConnectionError, ServerError:
                 if position is None:
                     raise
             await sleep(RECONNECTION_DELAY)

@@ -1,6 +1,6 @@
 """Hooks."""
 
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._wire import encode, segment

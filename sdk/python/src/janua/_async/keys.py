@@ -9,7 +9,7 @@ from .. import access_tokens
 from .._async_runtime import run_in_background, sleep
 from .._processes import PerProcess
 from .._requests import Request
-from ..access_tokens import Token
+from ..access_tokens import VerifiedToken
 from ..errors import APIConnectionError, JanuaError
 from .transport import AsyncTransport
 
@@ -66,7 +66,9 @@ class AsyncKeys:
         self._for_successor = Throttle(interval=2, max_wait=1.5)
         self._for_others = Throttle(interval=10, max_wait=0.5)
 
-    async def verify(self, token: str, kind: type[Token], audience: str | None, issuer: str | None = None) -> Token:
+    async def verify[Token: VerifiedToken](
+        self, token: str, kind: type[Token], audience: str | None, issuer: str | None = None
+    ) -> Token:
         """Verifies an access token."""
         key_id = access_tokens.key_id(token, kind)
         if self._keys is None:

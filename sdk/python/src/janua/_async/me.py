@@ -2,8 +2,7 @@
 
 import json
 from contextlib import aclosing
-
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._async_runtime import sleep
@@ -356,6 +355,6 @@ class AsyncSessions(AsyncResource):
                 if not is_session_end(error):
                     raise
                 return "unknown"
-            except (APIConnectionError, ServerError):
+            except APIConnectionError, ServerError:
                 pass
             await sleep(RECONNECTION_DELAY)

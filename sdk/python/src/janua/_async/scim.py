@@ -1,8 +1,6 @@
 """Provisioning of users and groups (SCIM 2.0, RFC 7644). Resources are dictionaries as in the RFC."""
 
-from typing import Any
-
-from typing_extensions import Unpack
+from typing import Any, Unpack
 
 from .. import params
 from .._wire import encode, segment

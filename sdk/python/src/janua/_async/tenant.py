@@ -2,9 +2,7 @@
 
 import json
 from collections.abc import Iterable, Mapping
-from typing import Any
-
-from typing_extensions import Unpack
+from typing import Any, Unpack
 
 from .. import models, params
 from .._requests import Request

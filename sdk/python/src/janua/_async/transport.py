@@ -53,7 +53,7 @@ class AsyncTransport:
         self.options = options
         self.session = session
 
-    def with_options(self, **options: Any) -> "AsyncTransport":
+    def with_options(self, **options: Any) -> AsyncTransport:
         """Returns a transport with the same connections, other options and no session."""
         return AsyncTransport(self.http, self.nodes, replace(self.options, **options))
 
@@ -155,7 +155,7 @@ class AsyncTransport:
         self.nodes.clock.observe(response)
         return response
 
-    async def stream(self, request: Request) -> AsyncGenerator[bytes, None]:
+    async def stream(self, request: Request) -> AsyncGenerator[bytes]:
         """Returns the body of a response while it arrives."""
         response = await self.send(request)
         try:
@@ -166,7 +166,7 @@ class AsyncTransport:
         finally:
             await response.aclose()
 
-    async def lines(self, request: Request) -> AsyncGenerator[str, None]:
+    async def lines(self, request: Request) -> AsyncGenerator[str]:
         """Returns the lines of a response. Unlike those of httpx, they end only at a line feed, as in JSON."""
         rest = b""
         async with aclosing(self.stream(request)) as chunks:

@@ -2,8 +2,7 @@
 
 import json
 from collections.abc import Iterable
-
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._requests import Request

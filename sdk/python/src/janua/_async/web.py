@@ -4,9 +4,8 @@ import json
 import logging
 import re
 from dataclasses import replace
+from typing import Unpack
 from urllib.parse import urlencode
-
-from typing_extensions import Unpack
 
 from .._web.messages import (
     Reply,

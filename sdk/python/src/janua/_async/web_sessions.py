@@ -5,7 +5,7 @@ import re
 import time
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeVar
+from typing import Any
 from weakref import WeakValueDictionary
 
 import httpx
@@ -36,8 +36,6 @@ MAX_GROUPS = 20
 UNKNOWN_GROUP_INTERVAL = 300
 """Seconds between two log entries about the same unknown group."""
 JWT = re.compile(r"[\w-]+\.[\w-]+\.[\w-]+", re.ASCII)
-
-S = TypeVar("S", CookieSession, TokenSession)
 
 
 class ApplicationKeyError(JanuaError):
@@ -180,7 +178,9 @@ class AsyncWebSessions:
         choice = Choice(session_id=credentials.session_id, organization_id=claims_of(tokens.access_token).get("org"))
         return await self._check(CookieSession(choice, credentials), address)
 
-    async def renew(self, session: S, address: str | None, *, overview: bool = False) -> S | None:
+    async def renew[S: (CookieSession, TokenSession)](
+        self, session: S, address: str | None, *, overview: bool = False
+    ) -> S | None:
         """Returns the session with its rights, after a refresh or check that was due, or `None` if it has ended.
 
         With `overview`, a check is always due, and also returns the data of the custom elements.
@@ -204,7 +204,9 @@ class AsyncWebSessions:
             return await self._share_renewal(renewed, address, overview)
         return renewed
 
-    async def check_early(self, session: S, address: str | None, group: str | None) -> S | None:
+    async def check_early[S: (CookieSession, TokenSession)](
+        self, session: S, address: str | None, group: str | None
+    ) -> S | None:
         """Returns the session with the user's present rights, or `None` if it has ended.
 
         Shortly after another early check, and after a failure, the rights stay. But if no check has named `group` yet,
@@ -260,7 +262,9 @@ class AsyncWebSessions:
         now = time.time()
         return now < rights.expires_at and abs(now - rights.attempted_at) < self._settings.check_interval
 
-    async def _share_renewal(self, session: S, address: str | None, overview: bool) -> S | None:
+    async def _share_renewal[S: (CookieSession, TokenSession)](
+        self, session: S, address: str | None, overview: bool
+    ) -> S | None:
         key: tuple[object, ...] = (session.key, address, overview)
         if isinstance(session, CookieSession):
             key += (session.organization_id, session.credentials.refresh_key, session.needs_refresh)
@@ -279,7 +283,9 @@ class AsyncWebSessions:
         renewed: S | None = renewal.session
         return renewed
 
-    async def _renew(self, session: S, address: str | None, overview: bool) -> S | None:
+    async def _renew[S: (CookieSession, TokenSession)](
+        self, session: S, address: str | None, overview: bool
+    ) -> S | None:
         try:
             if isinstance(session, TokenSession):
                 return await self._check(session, address, overview=overview)
@@ -337,10 +343,12 @@ class AsyncWebSessions:
         is_recent = now - rights.checked_at < self._settings.check_interval
         return now < rights.expires_at and (rights.address == address or is_recent)
 
-    def _postpone_check(self, session: S, rights: Rights, *, is_early: bool = False) -> S:
+    def _postpone_check[S: (CookieSession, TokenSession)](
+        self, session: S, rights: Rights, *, is_early: bool = False
+    ) -> S:
         return self._store(session, rights.model_copy(update={"attempted_at": time.time(), "is_early": is_early}))
 
-    def _store(self, session: S, rights: Rights) -> S:
+    def _store[S: (CookieSession, TokenSession)](self, session: S, rights: Rights) -> S:
         self._cache.get().add(rights)
         return session.with_rights(rights)
 
@@ -360,7 +368,7 @@ class AsyncWebSessions:
     def _local_time(self, server_time: float) -> float:
         return server_time - self.server._transport.nodes.clock.now() + time.time()
 
-    async def _check(
+    async def _check[S: (CookieSession, TokenSession)](
         self,
         session: S,
         address: str | None,

@@ -1,8 +1,7 @@
 """Administration of the cluster."""
 
 from collections.abc import Iterator
-
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._requests import Request

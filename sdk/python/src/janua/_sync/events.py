@@ -2,9 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import closing
-from typing import cast
-
-from typing_extensions import Unpack
+from typing import Unpack, cast
 
 from .. import models, params
 from .._requests import RECONNECTION_DELAY, Request
@@ -57,7 +55,7 @@ class Events(Resource):
                             if data:
                                 yield cast(JanuaEvent, models.Event.model_validate_json(data))
                             data = ""
-            except (APIConnectionError, ServerError):
+            except APIConnectionError, ServerError:
                 if position is None:
                     raise
             sleep(RECONNECTION_DELAY)

@@ -2,8 +2,7 @@
 
 import json
 from contextlib import closing
-
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._requests import RECONNECTION_DELAY, Request
@@ -350,6 +349,6 @@ class Sessions(Resource):
                 if not is_session_end(error):
                     raise
                 return "unknown"
-            except (APIConnectionError, ServerError):
+            except APIConnectionError, ServerError:
                 pass
             sleep(RECONNECTION_DELAY)

@@ -1,6 +1,6 @@
 """Clients, resource servers and grants of the OpenID provider."""
 
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._wire import encode, segment

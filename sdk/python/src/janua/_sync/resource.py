@@ -1,7 +1,7 @@
 """Base class of the groups of endpoints."""
 
 from collections.abc import Iterator, Mapping
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import httpx
 
@@ -10,12 +10,8 @@ from .._requests import Request
 from ..errors import NotFoundError, UnexpectedResponseError
 from .transport import Transport
 
-M = TypeVar("M", bound=Model)
-Page = TypeVar("Page", bound=Model)
-Item = TypeVar("Item")
 
-
-def _data(model: type[M], response: httpx.Response) -> M:
+def _data[M: Model](model: type[M], response: httpx.Response) -> M:
     """Returns the `data` of a response."""
     try:
         return model.model_validate(response.json()["data"])
@@ -23,7 +19,7 @@ def _data(model: type[M], response: httpx.Response) -> M:
         raise UnexpectedResponseError(response) from error
 
 
-class List(Generic[Page, Item]):
+class List[Page: Model, Item]:
     """Items of a list. Iteration requests one page after the other."""
 
     def __init__(
@@ -74,7 +70,7 @@ class Resource:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
 
-    def _call(
+    def _call[M: Model](
         self, returns: type[M], method: str, path: str, json: Any = None, *, query: dict[str, Any] | None = None
     ) -> M:
         """Sends a request, and returns the `data` of the response."""
@@ -105,7 +101,7 @@ class Resource:
         given = {name: value for name, value in query.items() if value is not None}
         return str(httpx.URL(self._transport.nodes.current + path, params=given or None))
 
-    def _list(
+    def _list[Page: Model](
         self, page: type[Page], items: str, path: str, query: dict[str, Any] | None = None, *, method: str = "GET"
     ) -> List[Page, Any]:
         return List(self._transport, page, items, method, path, query or {})

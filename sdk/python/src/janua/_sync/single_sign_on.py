@@ -1,6 +1,6 @@
 """Single sign-on and provisioning of an organization."""
 
-from typing_extensions import Unpack
+from typing import Unpack
 
 from .. import models, params
 from .._wire import encode, segment

@@ -53,7 +53,7 @@ class Transport:
         self.options = options
         self.session = session
 
-    def with_options(self, **options: Any) -> "Transport":
+    def with_options(self, **options: Any) -> Transport:
         """Returns a transport with the same connections, other options and no session."""
         return Transport(self.http, self.nodes, replace(self.options, **options))
 
@@ -155,7 +155,7 @@ class Transport:
         self.nodes.clock.observe(response)
         return response
 
-    def stream(self, request: Request) -> Generator[bytes, None]:
+    def stream(self, request: Request) -> Generator[bytes]:
         """Returns the body of a response while it arrives."""
         response = self.send(request)
         try:
@@ -166,7 +166,7 @@ class Transport:
         finally:
             response.close()
 
-    def lines(self, request: Request) -> Generator[str, None]:
+    def lines(self, request: Request) -> Generator[str]:
         """Returns the lines of a response. Unlike those of httpx, they end only at a line feed, as in JSON."""
         rest = b""
         with closing(self.stream(request)) as chunks:

@@ -171,7 +171,7 @@ class Visitor:
         """
         try:
             required = Requirement.of(permissions, group, feature)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             # An `except` for other errors must not switch the guard off.
             self._rejection = reject(self._request, 500, "internal_error", "A guard has an invalid argument.")
             raise

@@ -5,7 +5,6 @@ import re
 import zlib
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
@@ -15,8 +14,6 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from .._model import Model
 from .settings import Settings
 from .values import from_base64, to_base64
-
-M = TypeVar("M", bound=Model)
 
 SALT_BYTES = 16
 NONCE = bytes(12)
@@ -68,11 +65,11 @@ class Cookies:
         """Returns the bytes that a cookie takes in the header `Cookie`."""
         return len(f"{self._prefix}{name}={self._values[name]}; ")
 
-    def get_all(self, model: type[M], *starts: str) -> list[M]:
+    def get_all[M: Model](self, model: type[M], *starts: str) -> list[M]:
         """Returns the readable values whose names start with one of the texts."""
         return [value for name in self.names(*starts) if (value := self.get(name, model))]
 
-    def get(self, name: str, model: type[M]) -> M | None:
+    def get[M: Model](self, name: str, model: type[M]) -> M | None:
         """Returns `None` if the value is absent, damaged, forged, or from a secret that is no longer in use."""
         if not (text := self._values.get(name)):
             return None

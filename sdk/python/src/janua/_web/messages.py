@@ -92,7 +92,7 @@ class RequestHead:
     def parameter(self, name: str) -> str:
         return dict(parse_qsl(self.query)).get(name, "")
 
-    def without(self, name: str) -> "RequestHead":
+    def without(self, name: str) -> RequestHead:
         """Returns the request without a parameter. The others keep their encoding."""
         kept = [pair for pair in self.query.split("&") if unquote(pair.partition("=")[0]) != name]
         return replace(self, query="&".join(kept))

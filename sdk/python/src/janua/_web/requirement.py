@@ -20,7 +20,7 @@ class Requirement:
     feature: str | None = None
 
     @classmethod
-    def of(cls, permissions: tuple[str, ...], group: str, feature: str) -> "Requirement":
+    def of(cls, permissions: tuple[str, ...], group: str, feature: str) -> Requirement:
         """Reads the arguments of a guard. Raises `ValueError` for `None`, an empty value or an impossible feature."""
         if group is not NOT_REQUIRED:
             require_text("group", group)
@@ -31,7 +31,7 @@ class Requirement:
             feature=None if feature is NOT_REQUIRED else feature,
         ).with_permissions(*permissions)
 
-    def with_permissions(self, *permissions: str) -> "Requirement":
+    def with_permissions(self, *permissions: str) -> Requirement:
         """Returns the requirement with further permissions."""
         require_text("permission", *permissions)
         return replace(self, permissions=self.permissions + permissions)

@@ -3,10 +3,9 @@
 import os
 import re
 from collections.abc import Callable, Sequence
-from typing import Any
+from typing import Any, TypedDict
 
 import httpx
-from typing_extensions import TypedDict
 
 from ..permissions import require_text
 

@@ -54,7 +54,7 @@ class SessionUser(Model):
     """URL of the picture, if the user has uploaded one."""
 
     @classmethod
-    def of(cls, profile: Profile, claims: dict[str, Any]) -> "SessionUser":
+    def of(cls, profile: Profile, claims: dict[str, Any]) -> SessionUser:
         user = cls.model_validate(profile, from_attributes=True)
         return user.model_copy(update={"avatar": uploaded(user.avatar, claims)})
 
@@ -74,7 +74,7 @@ class Choice(Model):
     organization_id: str | None = None
     signed_in_at: float = Field(default_factory=lambda: time.time())
 
-    def switch_to(self, organization_id: str) -> "Choice":
+    def switch_to(self, organization_id: str) -> Choice:
         return Choice(session_id=self.session_id, organization_id=organization_id, signed_in_at=self.signed_in_at)
 
 
@@ -121,7 +121,7 @@ class Rights(Model):
     groups: dict[str, bool]
     """The groups that guards have needed, oldest first. The value is true for a member."""
 
-    def is_newer_than(self, other: "Rights") -> bool:
+    def is_newer_than(self, other: Rights) -> bool:
         return (self.checked_at, self.attempted_at) > (other.checked_at, other.attempted_at)
 
     @field_serializer("access_token")
@@ -168,7 +168,7 @@ class CookieSession:
         """The only organization in which the session may act. With `None`, Janua selects the first one."""
         return self.choice.organization_id or (self.first.id if self.first else None)
 
-    def with_rights(self, rights: Rights | None) -> "CookieSession":
+    def with_rights(self, rights: Rights | None) -> CookieSession:
         """Returns the session with the result of a check, unless that was for another choice."""
         if rights is None or rights.key != self.key:
             return self
@@ -193,7 +193,7 @@ class TokenSession:
     needs_refresh = False  # The sender refreshes its own token.
 
     @classmethod
-    def of(cls, token: str, address: str | None) -> "TokenSession":
+    def of(cls, token: str, address: str | None) -> TokenSession:
         return cls(token, hashlib.sha256(f"{address} {token}".encode()).hexdigest())
 
     @property
@@ -205,7 +205,7 @@ class TokenSession:
         """The only organization in which the token may act. With `None`, Janua selects the session's default."""
         return claims_of(self.token).get("org")
 
-    def with_rights(self, rights: Rights | None) -> "TokenSession":
+    def with_rights(self, rights: Rights | None) -> TokenSession:
         return replace(self, rights=rights)
 
 
