@@ -26,7 +26,7 @@ const SCALES = {
 /** @type {(parts: Parts) => string} */
 const join = ({ amount, unit }) => amount && String(Math.round(Number(amount) * unit));
 
-/** @type {(input: string, type: keyof SCALES) => Parts} */
+/** @type {(input: string, type: keyof typeof SCALES) => Parts} */
 function split(input, type) {
   const { units, usual } = SCALES[type];
   const value = Number(input);
@@ -34,7 +34,7 @@ function split(input, type) {
   return { amount: input && String(value / unit), unit };
 }
 
-/** @param {{ type: keyof SCALES, input: string, onInput: (input: string) => void, attributes: object }} props */
+/** @param {{ type: keyof typeof SCALES, input: string, onInput: (input: string) => void, attributes: object }} props */
 export function Amount({ type, input, onInput, attributes }) {
   // "60 minutes" stays as it was typed, until a reset or a colleague changes the value.
   const [typed, setTyped] = useState(() => split(input, type));

@@ -54,7 +54,10 @@ export const ICONS = {
     'M9 4a3.8 3.8 0 1 0 0 7.6A3.8 3.8 0 0 0 9 4M2.5 20.5a6.5 5.5 0 0 1 13 0M16 4.3a3.8 3.8 0 0 1 0 7M18.5 15.7c1.8 1 3 2.7 3 4.8',
 };
 
-/** @type {(name: string) => name is keyof LOGOS} */
+/**
+ * @param {string} name
+ * @returns {name is keyof typeof LOGOS}
+ */
 const isLogo = (name) => Object.hasOwn(LOGOS, name);
 
 /**

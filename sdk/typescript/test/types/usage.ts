@@ -21,7 +21,7 @@ for await (const event of janua.events.stream()) describe(event);
 
 const creation = PublicKeyCredential.parseCreationOptionsFromJSON(await janua.auth.passkeys.beginRegistration());
 const created = (await navigator.credentials.create({ publicKey: creation })) as PublicKeyCredential;
-await janua.auth.passkeys.completeRegistration(created.toJSON());
+await janua.auth.passkeys.completeRegistration(created.toJSON() as RegistrationResponseJSON);
 PublicKeyCredential.parseRequestOptionsFromJSON(await janua.auth.passkeys.beginLogin());
 await janua.signInWithPasskey({ mediation: 'conditional' });
 
