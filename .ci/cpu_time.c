@@ -14,7 +14,7 @@
 
 static double seconds(struct timeval time) { return time.tv_sec + time.tv_usec / 1e6; }
 
-static void record(void) {
+static void record() {
   const char *path = getenv("CPU_TIMES");
   const char *binary = getenv("NEXTEST_BINARY_ID");
   const char *test = getenv("NEXTEST_TEST_NAME");
@@ -54,7 +54,7 @@ int main(int count, char **arguments) {
     return 127;
   }
   // A process that the test has just killed needs a moment to end. One that lives on is not counted.
-  for (int waited_ms = 0; waited_ms < 50 && (ended = waitpid(-1, NULL, WNOHANG)) != -1;) {
+  for (int waited_ms = 0; waited_ms < 50 && (ended = waitpid(-1, nullptr, WNOHANG)) != -1;) {
     if (ended == 0) {
       usleep(1000);
       waited_ms++;

@@ -17,7 +17,7 @@ jobs:
     timeout-minutes: 240
     # The tests install Debian's packages, create network namespaces and mount file systems.
     container:
-      image: rust:1.95-trixie
+      image: rust:1.100-trixie
       options: --privileged --init --shm-size 2g
     steps:
       - uses: actions/checkout@v5
@@ -27,6 +27,10 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - name: Install Node.js and Python
+        run: |
+          micromamba create --yes --prefix /opt/languages --channel conda-forge nodejs=26 python=3.15
+          echo /opt/languages/bin >>"$GITHUB_PATH"
       - uses: actions/cache@v4
         with:
           path: /var/cache/janua-ci

@@ -19,7 +19,7 @@ jobs:
           - name: short forms
             command: >-
               git config --global --add safe.directory "$PWD" && apt-get update &&
-              apt-get install --yes iproute2 jq linux-perf npm python3-venv valgrind && tests/long/all
+              apt-get install --yes iproute2 jq linux-perf valgrind && tests/long/all
             # The runs with packages, applications and directories need this release.
             debian: bookworm
           - name: simulation
@@ -51,7 +51,9 @@ jobs:
           - name: embedding
             command: tests/long/embedding
           - name: guides
-            command: apt-get update && apt-get install --yes default-jdk-headless golang-go jq maven npm python3-venv && tests/long/guides
+            command: >-
+              micromamba install --yes --prefix /opt/languages --channel conda-forge go-nocgo maven openjdk=25 &&
+              apt-get update && apt-get install --yes jq && tests/long/guides
           - name: applications
             command: tests/long/applications
             # The guide is for Dovecot 2.3.
@@ -60,7 +62,7 @@ jobs:
     timeout-minutes: 240
     # The tests install Debian's packages, create network namespaces and mount file systems.
     container:
-      image: rust:1.95-${{ matrix.debian || 'trixie' }}
+      image: rust:1.100-${{ matrix.debian || 'trixie' }}
       options: --privileged --init --shm-size 2g
     steps:
       - uses: actions/checkout@v5
@@ -70,6 +72,10 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - name: Install Node.js and Python
+        run: |
+          micromamba create --yes --prefix /opt/languages --channel conda-forge nodejs=26 python=3.15
+          echo /opt/languages/bin >>"$GITHUB_PATH"
       - run: ${{ matrix.command }}
       - name: Keep the inputs and logs of a failure
         if: failure()

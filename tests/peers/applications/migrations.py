@@ -148,7 +148,7 @@ def sign_in_by_saml(site, url, administer):
 
 
 def django(site):
-    python = install_python("django==5.2.20")
+    python = install_python("django==6.1.4")
     shell(f"{python}django-admin startproject shop")
     allow_users_without_email(site)
     with chdir("shop"):
@@ -168,7 +168,7 @@ User.objects.create_user("social@django.example", "social@django.example")
 def better_auth(site):
     script, *commands = site.guide("import-from-better-auth")
     Path("package.json").write_text('{"type": "module"}')
-    shell("npm install --ignore-scripts better-auth@1.7.30")
+    shell("npm install --ignore-scripts better-auth@1.7.33")
     Path("export.mjs").write_text(script)
     Path("auth.js").write_text("""
         import { betterAuth } from 'better-auth';
@@ -186,7 +186,7 @@ def better_auth(site):
 def vendors(site):
     """The emulator of WorkOS, and the SDKs of Clerk and Auth0."""
     shell(f"cp '{REPOSITORY}'/tests/peers/sources/* . && echo {{}} >package.json")
-    shell(f"npm install --ignore-scripts @workos/emulate@0.19 @clerk/backend@3.29 auth0@7.1 '{REPOSITORY}/sdk/typescript'")
+    shell(f"npm install --ignore-scripts @workos/emulate@0.19 @clerk/backend@3.41 auth0@7.1 '{REPOSITORY}/sdk/typescript'")
     Path("hook.mjs").write_text(site.guide("import-from-workos")[0])
     shell(f"NODE_EXTRA_CA_CERTS={site.certificate} node --test vendors.test.mjs")
 
@@ -220,7 +220,7 @@ def cognito(site):
     aws, backend = f"http://127.0.0.1:{aws_port}", f"http://127.0.0.1:{port}"
     email, password = "cora@cognito.example", "Lantern!cora42"
     shell(f"'{REPOSITORY}/tests/peers/install' npm")
-    shell(f"npm install --ignore-scripts @aws-sdk/client-cognito-identity-provider@3.1178.0 '{REPOSITORY}/sdk/typescript'")
+    shell(f"npm install --ignore-scripts @aws-sdk/client-cognito-identity-provider@3.1197.0 '{REPOSITORY}/sdk/typescript'")
     hook, add_hook = site.guide("import-from-cognito", {"https://api.example.com": backend})
     Path("hook.mjs").write_text(hook)
     Path("backend.mjs").write_text(COGNITO_BACKEND)

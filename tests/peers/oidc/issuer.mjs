@@ -22,7 +22,7 @@ const provider = new Provider(issuer, {
     profile: ['name', 'given_name', 'family_name', 'picture', 'groups'],
   },
   features: { devInteractions: { enabled: false } },
-  pkce: { methods: ['S256'], required: () => true },
+  pkce: { required: () => true },
   // A second use of a refresh token revokes its grant.
   rotateRefreshToken: true,
   // Janua refreshes a minute before the expiry: the first token at once, each further one after 10 seconds.

@@ -8,6 +8,9 @@
   <groupId>com.example</groupId>
   <artifactId>api</artifactId>
   <version>1.0</version>
+  <properties>
+    <java.version>25</java.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
