@@ -3,6 +3,10 @@
 use std::env;
 use std::process::Command;
 
+// This dependency only selects features of `syn`; see `test-features` in Cargo.toml.
+#[cfg(feature = "test-features")]
+use syn as _;
+
 /// First version of glibc that loads packed relocations.
 const MIN_GLIBC: (u32, u32) = (2, 36);
 

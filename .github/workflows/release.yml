@@ -17,7 +17,7 @@ jobs:
   # Unlike .ci/run, this job fails if the database of advisories is unreachable.
   advisories:
     runs-on: ubuntu-24.04
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v5
         with:
@@ -32,8 +32,8 @@ jobs:
       matrix:
         # The container sets the oldest C library with which the program runs: that of Debian 12.
         include:
-          - { target: x86_64-unknown-linux-gnu, runner: ubuntu-24.04, container: "rust:1.95-bookworm" }
-          - { target: aarch64-unknown-linux-gnu, runner: ubuntu-24.04-arm, container: "rust:1.95-bookworm" }
+          - { target: x86_64-unknown-linux-gnu, runner: ubuntu-24.04, container: "rust:1.100-bookworm" }
+          - { target: aarch64-unknown-linux-gnu, runner: ubuntu-24.04-arm, container: "rust:1.100-bookworm" }
           - { target: x86_64-apple-darwin, runner: macos-15-intel }
           - { target: aarch64-apple-darwin, runner: macos-15 }
     runs-on: ${{ matrix.runner }}
@@ -50,7 +50,7 @@ jobs:
           grep -Fx "pub const RELEASED: $newest" storage/base/src/version.rs
       - name: Install Rust
         if: runner.os == 'macOS'
-        run: rustup default 1.95
+        run: rustup default 1.100
       - name: Build the program
         run: |
           cargo build --locked --profile dist --no-default-features --features cli

@@ -160,8 +160,7 @@ impl Call {
     /// visitor. A backend sends the requests of all its users, who would otherwise share the budget of one IP
     /// address.
     pub(crate) fn payer(&self) -> (Party, Option<Party>) {
-        let network =
-            Some(Party::Network(Network::of(self.client))).filter(|_| !self.is_from_backend);
+        let network = (!self.is_from_backend).then(|| Party::Network(Network::of(self.client)));
         match self.authorization.principal {
             Principal::Anonymous => {
                 (network.unwrap_or(Party::Backend), network.filter(|_| self.is_foreign))

@@ -1,7 +1,5 @@
 //! The store of backups: extra backups, failures, the data's disk, and drills.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;

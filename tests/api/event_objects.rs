@@ -34,7 +34,7 @@ async fn last_object(node: &Node, event_type: &str) -> Value {
 async fn expect_object(node: &Node, event_type: &str, resource: &Value, absent: &[&str]) {
     let object = last_object(node, event_type).await;
     for (name, value) in resource.as_object().expect("a resource") {
-        let expected = Some(value).filter(|_| !absent.contains(&name.as_str()));
+        let expected = (!absent.contains(&name.as_str())).then_some(value);
         assert_eq!(object.get(name), expected, "{name} of {event_type}: {object}");
     }
 }

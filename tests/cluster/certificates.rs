@@ -1,7 +1,5 @@
 //! Automatic certificates from Pebble: challenges, failures, renewals and failovers.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 use std::cell::Cell;
 use std::fs;
 use std::sync::Mutex;

@@ -1,7 +1,5 @@
 //! Scheduled backups in a bucket of SeaweedFS, and the guide that restores a cluster from it.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;

@@ -1,6 +1,5 @@
 //! Tests of the HTTP layer. They cover the pipeline without sockets, the server with sockets, and
 //! the endpoints with real actors and storage.
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod activity;
 mod administrators;

@@ -2,8 +2,6 @@
 //!
 //! The nodes run in this process. Its log subscriber plants the panics, so the product needs no switch for them.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::fs;

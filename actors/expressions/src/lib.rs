@@ -20,6 +20,9 @@ mod variables;
 
 use std::sync::Arc;
 
+// Only the example `fuzz` uses this crate, but a development dependency cannot be optional.
+#[cfg(feature = "fuzz")]
+use cel as _;
 pub use steps::MAX_STEPS;
 pub use value::Value;
 pub use variables::{Field, FieldSet, Variables};

@@ -83,7 +83,9 @@ impl Page {
     pub fn to(&self, name: &str) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         query.extend_pairs(self.chosen.as_ref().map(|tag| ("lang", tag)));
-        query.extend_pairs(Some(("return", &self.view)).filter(|_| !self.view.is_empty()));
+        if !self.view.is_empty() {
+            query.append_pair("return", &self.view);
+        }
         let query = query.finish();
         let separator = if query.is_empty() { "" } else { "?" };
         format!("{}{name}{separator}{query}", self.root)

@@ -126,7 +126,7 @@ impl Page {
         let settings = owner.settings().await?;
         let mut flow = HostedFlow::of(flow, &settings, &owner.urls().base)?;
         let is_default = call.app.settings.default_tenant.as_ref() == Some(owner.id());
-        flow.tenant = Some(owner.id().clone()).filter(|_| !is_default);
+        flow.tenant = (!is_default).then(|| owner.id().clone());
         let chosen = flow.language.as_deref();
         let texts = language::select(&settings.texts, chosen, &call.headers, &settings.mail.locale);
         let cookie = Cookie::Form.of(&call.app, &call.headers);

@@ -131,7 +131,7 @@ async fn create(
     let is_generated = body.secret.is_none();
     let (settings, given) = new_webhook(&body)?;
     let (webhook, secret) = webhooks_of(&call)?.create(&call.context(), settings, given).await?;
-    let secret = Some(secret).filter(|_| is_generated);
+    let secret = is_generated.then_some(secret);
     Ok(Created(CreatedWebhook { webhook: shown(&call, webhook).await?, secret }))
 }
 

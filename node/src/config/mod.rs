@@ -342,7 +342,7 @@ impl Config {
     /// Returns the name in `EHLO`: by default the domain of the public URL. `None` stands for the
     /// name of the machine, because servers reject `localhost` from another machine.
     pub fn ehlo_name(&self) -> Option<String> {
-        let default = || Some(self.public_domain()).filter(|_| !self.http.public_url.is_loopback());
+        let default = || (!self.http.public_url.is_loopback()).then(|| self.public_domain());
         self.mail.ehlo_name.clone().or_else(default)
     }
 }

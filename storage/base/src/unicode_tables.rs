@@ -14,7 +14,7 @@ fn the_unicode_tables_of_index_keys_are_unchanged() {
     let domains =
         characters.chunks(32).map(|one| idna::domain_to_unicode(&String::from_iter(one)).0);
     let results = [
-        ("the compiler (lower case)", text.to_lowercase(), 0x6f5e_c581_89dd_ad01),
+        ("the compiler (lower case)", text.to_lowercase(), 0x5491_95e3_536d_845b),
         ("the compiler (white space and controls)", blanks.collect(), 0xf762_377f_fe55_a7e1),
         ("unicode-normalization (NFD)", text.nfd().collect(), 0x137d_2403_6f92_5ca7),
         ("unicode-normalization (NFKC)", text.nfkc().collect(), 0xc3b8_38b8_ec65_aaa0),

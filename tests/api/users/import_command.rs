@@ -3,8 +3,6 @@
 //! In each export, `ada` has a password and a Google identity, `bo` a second factor, and `di` only an identity. `cy` is
 //! blocked, and the fifth user is skipped.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,5 @@
 //! `janua users import`: repeated imports and suspensions.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 use std::fs;
 
 use janua_tests::second_factors::App;

@@ -1,7 +1,5 @@
 //! `janua users import` with the API of a source, and `janua users export --organizations`.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 use std::fs;
 use std::path::PathBuf;
 

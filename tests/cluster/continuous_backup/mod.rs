@@ -1,8 +1,6 @@
 //! Continuous backup. `tests/long/continuous-backup` repeats the tests at their full size (`TEST_SIZE=full`), and
 //! with a bucket of SeaweedFS in place of a directory (`BACKUP_TEST_STORE=s3`).
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
 mod chains;
 mod files;
 mod losses;

@@ -20,7 +20,7 @@ impl Dn {
         }
         let mut normalized = String::new();
         let mut part = Vec::new();
-        let mut bytes = text.iter().copied().chain([b',']).peekable();
+        let mut bytes = text.iter().copied().chain(*b",").peekable();
         while bytes.peek().is_some() {
             let name: String =
                 bytes.by_ref().take_while(|byte| *byte != b'=').map(char::from).collect();

@@ -178,7 +178,7 @@ impl MemoryDisk {
     fn step(&self) -> io::Result<()> {
         let left = &self.0.operations_left;
         let count = |left: u64| if left == u64::MAX { None } else { Some(left.saturating_sub(1)) };
-        if left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, count) == Ok(0) {
+        if left.try_update(Ordering::SeqCst, Ordering::SeqCst, count) == Ok(0) {
             self.0.dark.store(true, Ordering::SeqCst);
         }
         if self.is_dark() { Err(io::Error::other("the power is off")) } else { Ok(()) }

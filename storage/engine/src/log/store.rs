@@ -140,7 +140,7 @@ impl ShardLog {
     pub fn snapshot_taken(&self, bytes: u64) {
         let less = |grown: u64| Some(grown.saturating_sub(bytes));
         // The closure always returns a value.
-        let _ = self.0.grown.fetch_update(Ordering::Relaxed, Ordering::Relaxed, less);
+        let _ = self.0.grown.try_update(Ordering::Relaxed, Ordering::Relaxed, less);
     }
 
     /// Returns the number of bytes appended since the last snapshot.

@@ -78,7 +78,7 @@ pub fn run(command: &Apply) -> ExitCode {
 
 /// Reports a failure. Its exit code is always 1, because 2 means a plan with changes.
 pub fn report(failure: &Failure, as_json: bool) -> ExitCode {
-    failure.report(as_json);
+    let _ = failure.report(as_json);
     ExitCode::FAILURE
 }
 

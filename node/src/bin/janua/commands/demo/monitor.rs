@@ -59,7 +59,8 @@ async fn monitor_readiness(client: &Client) {
 
 async fn monitor_cluster(client: &Client, operator: &Secret, seen: &watch::Sender<ClusterState>) {
     let mut failed = 0;
-    for turn in 0.. {
+    let mut turn = 0;
+    loop {
         let ready: Vec<_> = (0..client.nodes()).filter(|node| client.is_ready(*node)).collect();
         let probe = match ready.get(turn % ready.len().max(1)) {
             Some(node) => request_status(client, operator, *node).await,
@@ -75,6 +76,7 @@ async fn monitor_cluster(client: &Client, operator: &Secret, seen: &watch::Sende
         if failed >= MAX_FAILURES {
             seen.send_modify(|seen| seen.leaders.fill(None));
         }
+        turn += 1;
         sleep(CHECK_INTERVAL).await;
     }
 }
