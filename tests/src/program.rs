@@ -35,8 +35,9 @@ pub fn janua() -> &'static Path {
     PROGRAM.get_or_init(|| {
         let here = std::env::current_exe().expect("the path of this executable");
         let beside = here.parent().expect("a directory");
+        // Cargo puts the executables of tests several levels below the profile's directory, which has its lock.
         let profile =
-            if beside.ends_with("deps") { beside.parent().expect("a directory") } else { beside };
+            beside.ancestors().find(|path| path.join(".cargo-lock").exists()).unwrap_or(beside);
         let program = profile.join("janua");
         if std::env::var_os("PROGRAM_IS_BUILT").is_none() && is_stale(&program) {
             build(profile);
