@@ -25,6 +25,8 @@ save_crates() {
   local new=$crates.part
   rm -rf "$new" && mkdir -p "$new" &&
     cp -a --reflink=auto target/debug "$new" &&
+    # Cargo cleans another directory only if this file marks it as a cache (https://bford.info/cachedir/).
+    echo 'Signature: 8a477f597d28d172789f06886806bc55' >"$new/CACHEDIR.TAG" &&
     cargo clean --workspace --locked --quiet --target-dir "$new" &&
     touch "$new/compiler-$compiler" "$new/manifests-$manifests" &&
     rm -rf "$crates" && mv "$new" "$crates" ||
