@@ -4,6 +4,7 @@ import http from 'node:http';
 import net from 'node:net';
 
 import { newSecret } from '../../../sdk/typescript/test/support/applications.js';
+import { createMemoryAdapter } from '../../../target/peers/oidc/node_modules/oidc-provider/lib/adapters/memory_adapter.js';
 import { Provider } from '../../../target/peers/oidc/node_modules/oidc-provider/lib/index.js';
 import { takeSite } from '../deployment/index.mjs';
 
@@ -14,6 +15,8 @@ function claimsOf(email) {
 }
 
 const CONFIGURATION = {
+  // Each change of the client creates a new provider. The shared storage keeps the employees' sessions.
+  adapter: createMemoryAdapter(),
   claims: { openid: ['sub'], email: ['email', 'email_verified'], profile: ['given_name', 'family_name', 'groups'] },
   findAccount: (_, email) => ({ accountId: email, claims: () => claimsOf(email) }),
   // The company has consented for its employees.
