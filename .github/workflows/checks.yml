@@ -31,6 +31,9 @@ jobs:
         run: |
           micromamba create --yes --prefix /opt/languages --channel conda-forge nodejs=26 python=3.15
           echo /opt/languages/bin >>"$GITHUB_PATH"
+          # pysaml2 needs the older version.
+          micromamba create --yes --prefix /opt/python3.14 --channel conda-forge python=3.14
+          ln -s /opt/python3.14/bin/python3.14 /usr/local/bin
       - uses: actions/cache@v4
         with:
           path: /var/cache/janua-ci
