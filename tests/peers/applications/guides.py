@@ -245,9 +245,10 @@ def mfa(site):
 
 
 def branding(site):
-    shell("".join(site.guide("branding")))
+    # The other blocks are example stylesheets.
+    shell("".join(block for block in site.guide("branding") if block.startswith(("janua ", "curl "))))
     page = Browser().request(f"{site.url}/ui/sign-in")
-    for text in "Acme", "Welcome back", "logo.png", "logo-dark.png", "favicon.png", "/terms", "/privacy":
+    for text in "Acme", "Welcome back", "logo.png", "logo-dark.png", "favicon.png", "/terms", "/privacy", "sign-in.css":
         assert text in page.text, (text, page)
 
 
