@@ -57,6 +57,8 @@ def submit(browser, page, **fields):
 
 
 def keycloak(site):
+    # The realm has its own group of this name, and an import does not change an existing one.
+    site.api("DELETE", f"/groups/{os.environ['STAFF']}")
     record = Record(target=free_port())
     with realms.Applications(f"{record.url}/realms/works") as applications:
         move_realm(site, record, applications)
@@ -237,4 +239,6 @@ def cognito(site):
     assert find_user(site, email)["firstName"] == "Cora"
 
 
-run("tests/long/migrations", __doc__, {source.__name__: source for source in (keycloak, django, better_auth, cognito, vendors)})
+SOURCES = {source.__name__: source for source in (keycloak, django, better_auth, cognito, vendors)}
+# A tenant takes only one source, because an import treats the users of another one as deleted.
+run("tests/long/migrations", __doc__, SOURCES, shares_node=False)

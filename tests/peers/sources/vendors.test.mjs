@@ -95,8 +95,8 @@ test('a product leaves the emulator of WorkOS, with the hook of the guide', asyn
   const { secret } = JSON.parse((await janua(`hook set password ${hook} --json`)).stdout);
   Object.assign(process.env, { WORKOS_URL: workos.url, WORKOS_API_KEY: workos.apiKey, WORKOS_CLIENT_ID: 'client_1', PASSWORD_HOOK_SECRET: secret });
   context.after(() => janua('hook delete password'));
-  const move = async () => {
-    const line = `users import --from workos --api ${workos.url} --json`;
+  const move = async (...flags) => {
+    const line = [`users import --from workos --api ${workos.url} --json`, ...flags].join(' ');
     return JSON.parse((await janua(line, { JANUA_SOURCE_KEY: workos.apiKey })).stdout);
   };
   const login = async (email, password = PASSWORD) => {
@@ -115,7 +115,7 @@ test('a product leaves the emulator of WorkOS, with the hook of the guide', asyn
 
   const { formerId } = lines.find((line) => line.email === ada);
   await fetch(`${workos.url}/user_management/users/${formerId}`, { method: 'DELETE', headers: { authorization: `Bearer ${workos.apiKey}` } });
-  assert.deepEqual([(await move()).updated, await login(ada)], [1, false]);
+  assert.deepEqual([(await move('--overwrite')).updated, await login(ada)], [1, false]);
 });
 
 test('an import that is killed after any line gives the same result when it is repeated', async (context) => {
