@@ -62,7 +62,7 @@ test('the packed package installs offline and works with import, require and Typ
     // @ts-expect-error The operation does not exist.
     janua.request('GET /nothing', {});`,
   );
-  const options = ['--ignoreConfig', '--strict', '--noEmit', '--module', 'nodenext'];
+  const options = ['--ignoreConfig', '--strict', '--noEmit', '--target', 'es2022', '--module', 'nodenext'];
   execFileSync('node_modules/.bin/tsc', [...options, join(directory, 'types.mts')], { stdio: 'inherit' });
   await rm(directory, { recursive: true });
 });
