@@ -370,5 +370,13 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
             .await;
         has_no_barriers(&browser, path).await;
     }
+
+    // A box that wraps on a phone would look like a resource of its own, such as "Delete".
+    browser.emulate_screen(375, 700).await;
+    browser.open(&format!("{ROLES}?organization={acme}")).await;
+    let lines =
+        "const boxes = document.querySelectorAll('[name=permissions][value^=organization]');
+        return [boxes.length, new Set([...boxes].map(box => box.offsetTop)).size]";
+    assert_eq!(browser.run_script(lines).await, json!([3, 1]), "boxes, and their lines");
     assert_eq!(browser.console_errors().await, Vec::<String>::new());
 }

@@ -266,7 +266,8 @@ impl Browser {
         self.devtools("Emulation.clearDeviceMetricsOverride", json!({})).await;
     }
 
-    async fn emulate_screen(&self, width: u64, height: u64) {
+    /// Sets the size of the screen, in CSS pixels.
+    pub async fn emulate_screen(&self, width: u64, height: u64) {
         let screen =
             json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
         self.devtools("Emulation.setDeviceMetricsOverride", screen).await;
