@@ -18,6 +18,7 @@ test('the console shows one lost node, names two, and recovers without a reload'
   await visitor.open('default/cluster');
   await visitor.see('Healthy: tolerates 1 failure');
   await visitor.see('No backups are scheduled');
+  await page.locator('li code', { hasText: 'janua cluster secret' }).waitFor();
   await visitor.check('healthy');
   page.on('load', () => assert.fail('the page has reloaded'));
 

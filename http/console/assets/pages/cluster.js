@@ -81,8 +81,16 @@ function nodeName({ nodes }, id) {
 /** @param {{ cluster: Api.Cluster }} props */
 function Advice({ cluster: { advice } }) {
   if (advice.length === 0) return null;
-  const line = (/** @type {string} */ text) => html`<p>${text[0]?.toUpperCase()}${text.slice(1)}.</p>`;
-  return html`<${Notice} tone="neutral"><strong>${t('Advice for production')}</strong>${advice.map(line)}<//>`;
+  /** @param {string} text A line for the terminal, with commands between backticks. */
+  const item = (text) => {
+    const parts = `${text[0]?.toUpperCase()}${text.slice(1)}.`.split('`');
+    return html`<li>${parts.map((part, index) => (index % 2 ? html`<code>${part}</code>` : part))}</li>`;
+  };
+  return html`
+    <${Notice} tone="neutral">
+      <strong>${t('Advice for production')}</strong>
+      <ul class="bullets">${advice.map(item)}</ul>
+    <//>`;
 }
 
 /** @param {{ cluster: Api.Cluster }} props */

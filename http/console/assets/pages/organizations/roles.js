@@ -124,7 +124,7 @@ function matrix(roles, permissions) {
           ${permissions.map(
             ({ id, description }) => html`
               <tr>
-                <th scope="row"><code>${id}</code> <span class="hint">${description}</span></th>
+                <th scope="row"><div><code>${id}</code> <span class="hint">${description}</span></div></th>
                 ${roles.map((role) => cell(role, id))}
               </tr>`,
           )}
