@@ -8,7 +8,7 @@ import { enabledStatus, failureNotices, useFailures } from './failures.js';
 const POINTS = [
   ['registration', t('Registration'), t('Allow or deny a new account, and set its app metadata.')],
   ['login', t('Sign-in'), t('Allow or deny a sign-in after all its factors.')],
-  ['password', t('Password migration'), t('Let your former server verify the first password of each user.')],
+  ['password', t('Password migration'), t('Let your former server check the password when a user first signs in.')],
 ];
 
 const DECISIONS = { deny: t('Deny'), allow: t('Allow') };

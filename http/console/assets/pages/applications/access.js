@@ -100,7 +100,7 @@ function Check({ clientId }) {
   const type = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => setText(event.currentTarget.value);
   const title = t('Check a user');
   return html`
-    <${Card} title=${title} description=${t('The IP address is checked at each login.')}>
+    <${Card} title=${title} description=${t('See whether the saved rule admits a user. This check ignores the allowed IP ranges.')}>
       <div class="stack">
         <input type="search" aria-label=${title} placeholder=${t('Search by email, name or ID')} value=${text} onInput=${type} />
         ${(error || data?.users.length === 0) && html`<p class="hint">${error?.message ?? t('Nothing found')}</p>`}

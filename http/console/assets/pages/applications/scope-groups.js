@@ -11,7 +11,7 @@ const FIELDS = [
     type: 'radios',
     choices: [
       { value: 'all', label: t('Everybody'), hint: t('Includes people who register themselves.') },
-      { value: 'selected', label: t('Members of some groups'), hint: t('If you select nothing, nobody can sign in.') },
+      { value: 'selected', label: t('Members of some groups'), hint: t('If you select no group, nobody receives it.') },
     ],
   },
   { name: 'local.groupIds', label: t('Groups'), type: 'groups', isShown: ({ local }) => local.audience === 'selected' },
@@ -35,7 +35,7 @@ export function OfflineAccess({ client: { id: clientId, name, offlineGroupIds: s
     label: t('Save'),
     title: t('Offline access'),
     description: t(
-      'With the scope "offline_access", tokens stay valid after the user signs out. They stop working when the user leaves the group.',
+      'With the scope "offline_access", tokens stay valid after the user signs out. If you select groups, the tokens end when the user is no longer in any of them.',
     ),
     current: valuesOf(saved),
     fields: FIELDS,

@@ -25,7 +25,7 @@ export function lastMethodQuestion({ settings, providers, mailServer }, change) 
 export const METHODS = {
   question: (tenant, { settings }) => lastMethodQuestion(tenant, { methods: settings.login.methods }),
   title: t('Login methods'),
-  description: t('Single sign-on of organizations and invitations always work.'),
+  description: t('These settings do not turn off invitations, or the single sign-on of an organization.'),
   fields: [
     {
       name: 'settings.login.methods',

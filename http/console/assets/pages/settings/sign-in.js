@@ -157,7 +157,9 @@ const ACCESS_KEYS = {
 /** @type {Section} */
 const SMS = {
   title: t('Text messages'),
-  description: t('Your server receives each code that verifies a phone number as a signed request, and sends it.'),
+  description: t(
+    'To verify a phone number, Janua sends a code to your server in a signed request. Your server sends the text message.',
+  ),
   showsDefaults: false,
   fields: [
     { name: 'settings.sms.webhookUrl', label: t('SMS webhook'), type: 'url', placeholder: 'https://' },

@@ -37,7 +37,7 @@ export function impersonate({ settings }, { id: userId }) {
     role: 'admin',
     label: t('Impersonate'),
     submitLabel: t('Create link'),
-    description: t('See your application as this user. The user and their organizations can see it.'),
+    description: t('See your application as this user. The user and their organizations can see that you did so.'),
     obstacle: settings.impersonation.enabled ? undefined : t('Allow it under “MFA and protection” first.'),
     initial: { ttl: 1800, redirectUrl: '' },
     fields: [
