@@ -13,10 +13,20 @@ restore_crates() {
   elif [ -e "$crates/compiler-$compiler" ]; then
     # The copy keeps the times of the files, which Cargo compares.
     cp -a --reflink=auto "$crates/debug" target/debug.part && mv target/debug.part target/debug || rm -rf target/debug.part
+    clean_crates_with_absolute_paths
   else
     echo "$CI_CACHE has no crates of this compiler, so all are built"
   fi
   cargo clean --workspace --locked --quiet
+}
+
+# A build script may write the path of its clone into the code that it generates, as that of utoipa-swagger-ui does.
+# Cargo does not run it again in another clone, so the crate would stop compiling once the first clone is deleted.
+clean_crates_with_absolute_paths() {
+  local package
+  for package in $(grep -rlF --include='*.rs' /target/debug/ target/debug/build | cut -d/ -f4 | sort -u); do
+    cargo clean --package "$package" --locked --quiet
+  done
 }
 
 save_crates() {

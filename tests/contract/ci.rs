@@ -1,4 +1,5 @@
-//! The verdict of `.ci/run` on failed tests and on a slow machine. A script stands in for the test runner.
+//! The verdict of `.ci/run` on failed tests and on a slow machine, and its cache of compiled crates.
+//! A script stands in for the test runner.
 
 use std::process::Command;
 
@@ -81,4 +82,47 @@ fn only_a_run_of_more_than_an_hour_omits_tests_and_says_so() {
     let (is_green, summary) = run("", 21 * 60);
     assert!(is_green && summary.ends_with("20 passed, 0 failed\n"), "{summary}");
     assert!(summary.contains("HALF OF THE SLOW TESTS DID NOT RUN"), "{summary}");
+}
+
+/// Builds a small workspace in one clone, deletes that clone, and checks the workspace in another one.
+/// It has two dependencies. The build script of `embedding` generates code with an absolute path.
+const TWO_CLONES: &str = r#"
+set -euo pipefail
+. tests/peers/tools.sh
+cache=$PWD/.ci/cache.sh CI_CACHE=$1/cache
+cd "$1"
+unset CARGO_TARGET_DIR
+export CARGO_NET_OFFLINE=true CARGO_TERM_COLOR=never
+for package in plain embedding first; do cargo new --lib --vcs git --quiet "$package"; done
+echo 'include!(concat!(env!("OUT_DIR"), "/embed.rs"));' >embedding/src/lib.rs
+cat >embedding/build.rs <<'RUST'
+fn main() {
+    let out = std::env::var("OUT_DIR").unwrap();
+    let code = format!("pub const PAGE: &str = include_str!(\"{out}/page\");");
+    std::fs::write(format!("{out}/page"), "").unwrap();
+    std::fs::write(format!("{out}/embed.rs"), code).unwrap();
+}
+RUST
+for package in plain embedding; do
+  echo "$package.path = '$1/$package'" >>first/Cargo.toml
+done
+(cd first && cargo generate-lockfile --quiet)
+cp -a first second
+(cd first && . "$cache" && cargo build --quiet && save_crates)
+rm -rf first
+cd second && mkdir target && . "$cache"
+restore_crates
+cargo check --quiet
+cargo build --verbose
+"#;
+
+#[test]
+fn the_cache_of_crates_works_after_its_clone_is_deleted() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let mut bash = Command::new("bash");
+    bash.args(["-c", TWO_CLONES, "run"]).arg(directory.path()).current_dir(workspace());
+    let output = bash.output().expect("bash runs");
+    let log = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{log}");
+    assert!(log.contains("Fresh plain"), "{log}");
 }
