@@ -342,6 +342,12 @@ impl Client {
         self.source != Source::Api
     }
 
+    /// True if a device receives an offline session without the scope `offline_access`.
+    /// A client that limits offline access to groups must not give it to every device.
+    pub fn keeps_devices_signed_in(&self) -> bool {
+        self.settings.offline_groups.is_none()
+    }
+
     /// True if only the tenant's own servers can authenticate as the client.
     pub fn is_trusted(&self) -> bool {
         !self.is_public() && !self.is_self_registered()

@@ -184,10 +184,8 @@ impl Command for RedeemDevice {
         let Self { device_code, client, family } = self;
         let approved =
             DeviceAuthorization::approved(&context.view(), device_code, client, context.now);
-        // A client that limits offline access to groups must not give it to every device.
-        let needs_scope = context
-            .get::<Client>(client)?
-            .is_some_and(|client| client.settings.offline_groups.is_some());
+        let needs_scope =
+            context.get::<Client>(client)?.is_some_and(|client| !client.keeps_devices_signed_in());
         let issued = approved.and_then(|authorization| {
             let is_offline = !needs_scope || authorization.access.has(scopes::OFFLINE_ACCESS);
             family.start(context, authorization, is_offline)

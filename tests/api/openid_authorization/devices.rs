@@ -83,6 +83,7 @@ async fn a_client_with_offline_groups_gives_a_device_its_own_session_only_with_t
     node.manage(Method::PUT, &membership, Value::Null).await.expect_ok(200);
     for (groups, scope, is_offline) in [
         (Value::Null, "openid", true),
+        (Value::Null, "openid offline_access", true),
         (json!([]), "openid", false),
         (json!([]), "openid offline_access", false),
         (json!([group]), "openid offline_access", true),
@@ -91,6 +92,10 @@ async fn a_client_with_offline_groups_gives_a_device_its_own_session_only_with_t
         let tv = Application::create(&node, fields).await;
         let device = Device(tv.post("device_authorization", &[("scope", scope)]).await.body);
         tab.open(device.get("verification_uri_complete")).await;
+        // The page lists each requested scope, even one for which the user lacks the group.
+        let is_shown = is_offline || scope.contains("offline_access");
+        let notices = tab.page().text.matches("Keep its access after you sign out").count();
+        assert_eq!(notices, usize::from(is_shown), "{groups}: {scope}");
         tab.decide("allow").await;
         assert!(tv.is_active(&Tokens::of(device.poll(&tv).await)).await);
         let listed = alice.session.get("/sessions").await.expect_ok(200);

@@ -102,6 +102,19 @@ async fn consent(
         (t.consent_organization.as_str(), organization.map(|it| it.name.clone())),
         (t.consent_publisher.as_str(), publisher(client)),
     ];
+    let user_code = match &request.target {
+        Target::Device { user_code } => Some(user_code.as_str()),
+        Target::Code(_) | Target::Saml(_) => None,
+    };
+    let mut shown_scopes: Vec<_> =
+        request.access.scopes.iter().map(|name| describe(t, resource.as_ref(), name)).collect();
+    // The user must know that a logout does not disconnect the device.
+    if user_code.is_some()
+        && client.keeps_devices_signed_in()
+        && !request.access.has(scopes::OFFLINE_ACCESS)
+    {
+        shown_scopes.push(&t.scope_offline_access);
+    }
     let template = Consent {
         page: &page.frame,
         t,
@@ -110,18 +123,10 @@ async fn consent(
         logo,
         title: fill(&t.consent_title, "client", &client.settings.name),
         recipient: request.callback().map(|callback| receiver_of(&callback.redirect_uri)),
-        user_code: match &request.target {
-            Target::Device { user_code } => Some(user_code),
-            Target::Code(_) | Target::Saml(_) => None,
-        },
+        user_code,
         organization_id: organization.map(|it| it.id.to_string()).unwrap_or_default(),
         details: details.into_iter().filter_map(|(label, value)| Some((label, value?))).collect(),
-        scopes: request
-            .access
-            .scopes
-            .iter()
-            .map(|name| describe(t, resource.as_ref(), name))
-            .collect(),
+        scopes: shown_scopes,
     };
     show(page, StatusCode::OK, &template)
 }
