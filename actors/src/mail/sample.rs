@@ -13,11 +13,12 @@ use crate::tenant::TenantRef;
 
 impl TenantRef {
     /// Renders the HTML of the mail of a type with these settings. Its link contains no token.
+    /// The mail says when the link expires only if `ttl` is given.
     pub fn sample_mail(
         &self,
         settings: &Settings,
         kind: &str,
-        ttl: Duration,
+        ttl: Option<Duration>,
     ) -> Result<String, RequestError> {
         settings
             .texts
@@ -29,12 +30,12 @@ impl TenantRef {
             to: "alice@example.com".into(),
             name: Some("Alice".into()),
             link: self.link("/ui/verify", &[]),
-            valid_ms: Some(millis(ttl)),
+            valid_ms: ttl.map(millis),
             invitation: None,
             code: None,
         };
         if kind == MailKind::EmailCode.name() {
-            (content.link, content.valid_ms) = (String::new(), None);
+            content.link.clear();
             content.code = Some("40719263".into());
         }
         Ok(render(content, settings)?.html)

@@ -27,6 +27,9 @@ const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; \
                       img-src data: https: http://localhost:* http://127.0.0.1:*; form-action 'none'; \
                       base-uri 'none'; frame-ancestors 'self'; sandbox allow-same-origin";
 
+/// Type of the mail in a preview that names none.
+const DEFAULT_MAIL: &str = "verification";
+
 /// The condition of the dark styles of a mail.
 const DARK_MODE: &str = "@media (prefers-color-scheme:dark)";
 
@@ -116,14 +119,12 @@ async fn show(call: Call, Query(query): Query<PreviewQuery>) -> Result<Raw, Erro
             let settings = query.settings(&tenant).await?;
             sign_in::preview(&call, tenant, &settings, query.lang.as_deref(), scheme).await?
         }
-        Content::Mail => in_scheme(
-            tenant.sample_mail(
-                &query.settings(&tenant).await?,
-                query.kind.as_deref().unwrap_or("verification"),
-                email_verification::TTL,
-            )?,
-            scheme,
-        ),
+        Content::Mail => {
+            let kind = query.kind.as_deref().unwrap_or(DEFAULT_MAIL);
+            // Other links have their own lifetimes or none, and only their senders know them.
+            let ttl = (kind == DEFAULT_MAIL).then_some(email_verification::TTL);
+            in_scheme(tenant.sample_mail(&query.settings(&tenant).await?, kind, ttl)?, scheme)
+        }
         Content::Outbox => {
             // A stored mail contains a link that signs in as its recipient.
             let administrator = call.administrator()?;

@@ -79,3 +79,15 @@ async fn an_old_login_previews_no_mail_of_the_outbox() {
     preview(&node, &operator, &query).await.expect_error(403, "reauthentication_required");
     preview(&node, &operator, "page=mail&kind=account_reset").await.expect_http(200);
 }
+
+#[tokio::test]
+async fn a_preview_does_not_state_the_lifetime_of_another_link() {
+    let node = Node::start().await;
+    let viewer = Administrator::with_role(&node, "viewer").await;
+    for (kind, is_stated) in [("verification", true), ("magic_link", false), ("new_device", false)]
+    {
+        let shown =
+            preview(&node, &viewer, &format!("page=mail&kind={kind}")).await.expect_http(200);
+        assert_eq!(shown.text.contains("expires in 48 hours"), is_stated, "{}", shown.text);
+    }
+}
