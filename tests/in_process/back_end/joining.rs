@@ -151,7 +151,11 @@ async fn only_an_owner_with_the_feature_opens_a_verified_domain() {
     product.must("PATCH /tenant", json!({ "settings": settings })).await;
     data(set(owner, false).await);
     set(owner, true).await.expect_error(403, "feature_not_enabled");
+    let reader = Reader::of(&product, "alice").await;
+    let address = format!("/ui/organization/domains?organization={}", product.acme);
+    assert!(body(&reader.get(&address).await).contains("This feature is not enabled"));
     product.must("PATCH ~", json!({ "features": ["domains"] })).await;
+    assert!(!body(&reader.get(&address).await).contains("This feature is not enabled"));
     data(set(owner, true).await);
     let link = product.send(owner, "POST ~/setup-links", json!({})).await;
     link.expect_error(403, "feature_not_enabled");
