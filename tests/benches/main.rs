@@ -43,10 +43,10 @@ struct Cli {
     #[arg(long, default_value_t = 4000)]
     metadata_bytes: usize,
     /// The build of janua to measure [default: the one beside this program]
-    #[arg(long, value_name = "PROGRAM")]
+    #[arg(long, value_name = "PROGRAM", value_parser = absolute_path)]
     program: Option<PathBuf>,
     /// Another build of janua. Each row is measured with it first, then with this one
-    #[arg(long, value_name = "PROGRAM")]
+    #[arg(long, value_name = "PROGRAM", value_parser = absolute_path)]
     baseline: Option<PathBuf>,
     /// Serve this text over bare hyper, as the reference of `me` does in a process of its own
     #[arg(long, hide = true)]
@@ -231,6 +231,11 @@ fn main() {
         }
     }
     table.print();
+}
+
+/// Parses the path of a program. Each node runs in its own directory, where a relative path would find nothing.
+fn absolute_path(path: &str) -> std::io::Result<PathBuf> {
+    Path::new(path).canonicalize()
 }
 
 async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, table: &mut Table) {
