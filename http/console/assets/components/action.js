@@ -104,13 +104,14 @@ export function actionCard(title, actions) {
 /** @param {{ latest: Store<Action> }} props */
 function ActionDialog({ latest }) {
   const action = useStore(latest);
-  const [label, choose] = useState(() => interrupted(action)?.label);
-  const chosen = action.variants ? formsOf(action).find((form) => form.label === label) : action;
+  const [choice, choose] = useState(() => interrupted(action));
+  // A form may remove itself from the choices, as that of a new provider does. It stays until the dialog closes.
+  const chosen = action.variants ? (formsOf(action).find(({ label }) => label === choice?.label) ?? choice) : action;
   if (chosen) return html`<${FormDialog} action=${chosen} onCancel=${action.variants && (() => choose(undefined))} />`;
 
   /** @param {Action} variant */
-  const offer = ({ label, icon }) =>
-    html`<button class="plain" onClick=${() => choose(label)}><${Icon} name=${icon} />${label}</button>`;
+  const offer = (variant) =>
+    html`<button class="plain" onClick=${() => choose(variant)}><${Icon} name=${variant.icon} />${variant.label}</button>`;
   return html`
     <${Dialog} title=${action.label} description=${action.description}>
       <div class="stack">
