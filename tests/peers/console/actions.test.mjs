@@ -419,6 +419,24 @@ test('sign-in and branding', async () => {
   assert.equal((await api('GET /tenant')).settings.mail.brand, '');
 });
 
+test('the form of a new provider stays until the page has reloaded', async () => {
+  await open('sign-in/providers');
+  await visitor.button('Add provider').click();
+  await visitor.button('Twitch').click();
+  await visitor.fill(dialog, { 'Client ID': 'id', 'Client secret': 'secret' });
+  // The providers arrive first, and the dialog waits for this last request.
+  const held = Promise.withResolvers();
+  await page.route('**/tenant/failures', (route) => held.promise.then(() => route.continue()), { times: 1 });
+  await dialog.locator('footer button').last().click();
+  await page.locator('tr', { hasText: 'Twitch' }).waitFor();
+  // The dialog receives the new choices in an effect, which runs after the next frame.
+  for (let frame = 0; frame < 3; frame++) await page.evaluate(() => new Promise(requestAnimationFrame));
+  const forms = await dialog.locator('form').count();
+  held.resolve();
+  await dialog.waitFor({ state: 'detached' });
+  assert.equal(forms, 1);
+});
+
 test('hook', async () => {
   await open('hooks');
   await visitor.button('Send test').click();
