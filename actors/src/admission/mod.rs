@@ -183,12 +183,12 @@ impl Mailbox {
         }
         node.meters.count_write(self.tenant);
         let submitted = Instant::now();
-        let mut stopped = None;
+        let mut failed = None;
         loop {
             let actor = match self.actor() {
-                Some(actor) if stopped.is_none() => actor,
+                Some(actor) if failed.is_none() => actor,
                 // Boxed to keep the futures of all requests small.
-                _ => Box::pin(self.wait_for_actor(stopped)).await?,
+                _ => Box::pin(self.wait_for_actor(failed)).await?,
             };
             let id = actor.get_id();
             let (reply, result) = oneshot::channel();
@@ -207,9 +207,11 @@ impl Mailbox {
                 result.await.map_err(|_| self.shard.outcome_unknown("a write has panicked"))?;
             (proposal, charge) = match result {
                 WriteResult::Admitted(outcome) => return outcome,
-                WriteResult::ActorStopped(_) if stopped.is_some() => return Err(self.failure()),
+                // The end of a term is no failure. The leadership may leave and return twice while a command waits.
+                WriteResult::ActorStopped(returned) if self.is_fenced(id) => returned,
+                WriteResult::ActorStopped(_) if failed.is_some() => return Err(self.failure()),
                 WriteResult::ActorStopped(returned) => {
-                    stopped = Some(id);
+                    failed = Some(id);
                     returned
                 }
                 WriteResult::QueueFull(returned) => {

@@ -234,6 +234,28 @@ async fn a_command_fails_clearly_after_the_second_failure_of_its_actor() {
 }
 
 #[tokio::test]
+async fn a_waiting_command_survives_the_end_of_several_terms() {
+    let fixture = Fixture::start().await;
+    let before = fixture.position();
+    let blocked = fixture.block(Bulk);
+    let mailbox = fixture.tenant.mailbox();
+    let mut write = fixture.submit(Bulk, 1);
+    for _ in 0..3 {
+        fixture.settle().await;
+        let actor = mailbox.actor().expect("an actor");
+        mailbox.fence();
+        actor.wait(None).await.expect("no time limit");
+        drop(actor);
+        mailbox.wait_for_actor(None).await.expect("the next actor");
+        let result = (&mut write).now_or_never();
+        assert!(result.is_none(), "{result:?}");
+    }
+    drop(blocked);
+    write.await.expect("a write");
+    assert_eq!(fixture.position(), before + 1);
+}
+
+#[tokio::test]
 async fn a_command_of_a_later_version_fails_with_the_remedy() {
     let fixture = Fixture::start().await;
     let tenant = &fixture.tenant;

@@ -33,7 +33,7 @@ pub(super) fn fence_after_terms(
 impl State {
     pub(super) fn fence(&mut self, shard: ShardId) {
         let mailboxes = self.watched.values().filter_map(Weak::upgrade);
-        mailboxes.filter(|mailbox| mailbox.shard.id() == shard).for_each(|mailbox| mailbox.stop());
+        mailboxes.filter(|mailbox| mailbox.shard.id() == shard).for_each(|mailbox| mailbox.fence());
         if let Some(runtime) = self.node.runtime() {
             runtime.clear_caches(shard);
         }

@@ -3,6 +3,7 @@
 //!
 //! The records of a shard itself belong to `TenantNumber::CLUSTER`, which therefore has an actor in each shard.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -38,6 +39,8 @@ pub(crate) struct Mailbox {
     /// A failed actor remains here until its restart, so that no read waits for it.
     actor: RwLock<Option<ActorRef<TenantMessage>>>,
     replaced: Notify,
+    /// Number of the last actor that the end of a term has stopped. Later actors have higher numbers.
+    last_fenced: AtomicU64,
     supervisor: SupervisorRef,
 }
 
@@ -45,11 +48,15 @@ impl Mailboxes {
     /// The mailbox of a tenant in a shard. Its actor starts on demand.
     pub fn of(&self, shard: &ShardHandle, tenant: TenantNumber) -> Arc<Mailbox> {
         let create = || {
-            let shard = shard.clone();
-            let supervisor = self.supervisor.clone();
-            let actor = RwLock::default();
-            let replaced = Notify::new();
-            Arc::new(Mailbox { tenant, shard, runs: Arc::default(), actor, replaced, supervisor })
+            Arc::new(Mailbox {
+                tenant,
+                shard: shard.clone(),
+                runs: Arc::default(),
+                actor: RwLock::default(),
+                replaced: Notify::new(),
+                last_fenced: AtomicU64::new(0),
+                supervisor: self.supervisor.clone(),
+            })
         };
         self.all.entry((shard.id(), tenant)).or_insert_with(create).clone()
     }
@@ -87,6 +94,19 @@ impl Mailbox {
     /// Stops the actor. The next request or command starts a new one.
     pub fn stop(&self) {
         self.replace(None);
+    }
+
+    /// Stops the actor, because a term has ended in which this node has led its shard.
+    pub fn fence(&self) {
+        if let Some(actor) = self.actor_id() {
+            self.last_fenced.store(actor.pid(), Ordering::Release);
+        }
+        self.stop();
+    }
+
+    /// True if the actor belongs to a term that has ended.
+    pub fn is_fenced(&self, actor: ActorId) -> bool {
+        actor.pid() <= self.last_fenced.load(Ordering::Acquire)
     }
 
     /// Returns an actor other than the one that has stopped, and starts it if necessary.
