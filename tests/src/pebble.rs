@@ -95,17 +95,25 @@ impl Pebble {
             "pebble-challtestsrv",
             format!("{only_dns} -dnsserver={dns} -management={dns_api}"),
         );
-        let authority = run("pebble", format!("-config=pebble.json -dnsserver={dns}"));
+        let mut authority = run("pebble", format!("-config=pebble.json -dnsserver={dns}"));
 
         let directory_url = format!("https://{acme}/dir");
         let management_url = format!("https://{management}");
         let dns_url = format!("http://{dns_api}");
-        let root = wait::until("Pebble answers", async || {
-            client().get(&dns_url).send().await.ok()?;
-            client().get(&directory_url).send().await.ok()?;
-            client().get(format!("{management_url}/roots/0")).send().await.ok()?.text().await.ok()
-        })
-        .await;
+        let root = authority
+            .wait_until("Pebble answers", async || {
+                client().get(&dns_url).send().await.ok()?;
+                client().get(&directory_url).send().await.ok()?;
+                client()
+                    .get(format!("{management_url}/roots/0"))
+                    .send()
+                    .await
+                    .ok()?
+                    .text()
+                    .await
+                    .ok()
+            })
+            .await;
         let root_file = write("root.pem", root);
         Self {
             directory_url,

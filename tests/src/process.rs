@@ -80,21 +80,30 @@ impl Process {
         Self { child, readers, output, log }
     }
 
-    /// Waits for an event on standard output; fails the test with the log if the process exits
+    /// Repeats `found` until it returns a value; fails the test with the log if the process exits
     /// first.
-    pub async fn wait_for_event(&mut self, event: &str) -> Value {
-        let what = format!("janua prints {event}");
-        let found = wait::until(&what, async || {
-            match (self.output.event(event), self.child.try_wait().expect("its state is known")) {
-                (Some(value), _) => Some(Ok(value)),
-                (None, Some(status)) => Some(Err(status)),
-                (None, None) => None,
+    pub async fn wait_until<T>(
+        &mut self,
+        what: &str,
+        mut found: impl AsyncFnMut() -> Option<T>,
+    ) -> T {
+        wait::until(what, async || {
+            let value = found().await;
+            if value.is_none()
+                && let Some(status) = self.child.try_wait().expect("its state is known")
+            {
+                self.drain();
+                panic!("the process ended with {status} before {what}:\n{}", self.log.text());
             }
-        });
-        match found.await {
-            Ok(value) => value,
-            Err(status) => panic!("janua ended with {status} before {event}:\n{}", self.log.text()),
-        }
+            value
+        })
+        .await
+    }
+
+    /// Does the same for an event on standard output.
+    pub async fn wait_for_event(&mut self, event: &str) -> Value {
+        let output = self.output.clone();
+        self.wait_until(&format!("it prints {event}"), async move || output.event(event)).await
     }
 
     /// Returns the process id.

@@ -12,7 +12,6 @@ use crate::ports::free_port;
 use crate::process::{Lines, Process};
 use crate::program::workspace;
 use crate::requirements::{Requirement, require};
-use crate::wait;
 
 /// Name of the bucket.
 pub const BUCKET: &str = "example-backups";
@@ -61,14 +60,15 @@ impl SeaweedFs {
                 sockets.push(format!("/tmp/seaweedfs-{part}-grpc-{grpc}.sock"));
                 (format!("http://{ip}:{port}"), format!("{ip}:{port}.{grpc}"))
             });
-        let process = run(&arguments, directory.path());
+        let mut process = run(&arguments, directory.path());
         let files = format!("{filer}/buckets/{BUCKET}/");
-        wait::until("SeaweedFS has the bucket", async || {
-            client().get(&endpoint).send().await.ok()?;
-            let created = client().post(&files).send().await.ok()?;
-            created.status().is_success().then_some(())
-        })
-        .await;
+        process
+            .wait_until("SeaweedFS has the bucket", async || {
+                client().get(&endpoint).send().await.ok()?;
+                let created = client().post(&files).send().await.ok()?;
+                created.status().is_success().then_some(())
+            })
+            .await;
         Self { endpoint, files, process, arguments, master, sockets, directory }
     }
 

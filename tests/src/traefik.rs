@@ -10,7 +10,6 @@ use crate::node::Api;
 use crate::process::{Lines, Process};
 use crate::program::workspace;
 use crate::requirements::{Requirement, require};
-use crate::wait;
 
 /// A running load balancer.
 pub struct Traefik {
@@ -43,10 +42,12 @@ impl Traefik {
         let mut command = Command::new(workspace().join("target/peers/traefik/bin/traefik"));
         // The environment may name a proxy.
         command.env_clear();
-        let process =
+        let mut process =
             Process::run(command, Vec::new(), &arguments, directory.path(), Lines::default());
         let api = Api::new(&format!("http://{address}"));
-        wait::until("Traefik has a server", async || is_ready(&api).await.then_some(())).await;
+        process
+            .wait_until("Traefik has a server", async || is_ready(&api).await.then_some(()))
+            .await;
         Self { api, _process: process, _directory: directory }
     }
 }

@@ -11,7 +11,6 @@ use crate::ports::free_port;
 use crate::process::{Lines, Process};
 use crate::program::workspace;
 use crate::requirements::{Requirement, require};
-use crate::wait;
 
 const SUFFIX: &str = "dc=corp,dc=example";
 
@@ -59,17 +58,15 @@ impl Slapd {
         let tls_port = free_port();
         let urls = format!("ldap://127.0.0.1:{port} ldaps://127.0.0.1:{tls_port}");
         let arguments = ["-d", "none", "-f", "slapd.conf", "-h", &urls].map(String::from);
-        let process = Process::run(
+        let mut process = Process::run(
             program("usr/sbin/slapd"),
             Vec::new(),
             &arguments,
             directory.path(),
             Lines::default(),
         );
-        wait::until("slapd listens", async || {
-            std::net::TcpStream::connect(("127.0.0.1", port)).ok()
-        })
-        .await;
+        let connect = async || std::net::TcpStream::connect(("127.0.0.1", port)).ok();
+        process.wait_until("slapd listens", connect).await;
         let server = Self { port, tls_port, certificate, process, directory };
         let units =
             [PEOPLE, GROUPS].map(|dn| format!("dn: {dn}\nobjectClass: organizationalUnit\n\n"));
