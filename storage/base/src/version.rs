@@ -14,16 +14,17 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 /// Newest data version that this program supports: that of its newest command, field or rule.
-pub const NEWEST: u16 = 3;
+pub const NEWEST: u16 = 4;
 /// Newest data version of a release. The formats and rules of a later one may still change,
 /// so an existing cluster rises above it only with `cluster.max_data_version`.
 pub const RELEASED: u16 = 3;
-/// The oldest supported data version, with which every cluster starts.
+/// The oldest data version whose log entries the program applies, and with which every cluster starts.
+/// It never rises, because backups consist of entries. `storage/migration` converts the records of older ones.
 pub const OLDEST: u16 = 3;
 
 /// End of each message that refuses a data directory, a backup or a node of a version below [`OLDEST`].
 pub const OLDER_DATA_HELP: &str =
-    "see \"Move from Janua 0.3.0 or earlier\" in docs/operations/older-data.md";
+    "see \"Migrate from Janua 0.3.0 or earlier\" in docs/operations/older-data.md";
 
 thread_local! {
     /// The newest version that the work of [`required_by`] has required so far.

@@ -15,7 +15,7 @@ use crate::codec;
 use crate::error::StorageError;
 
 /// The line before the unreleased lines. The next version of the program treats them as released.
-const UNRELEASED: &str = concat!("#added-after-", env!("CARGO_PKG_VERSION"), "\n");
+const UNRELEASED: &str = concat!("#added-in-", env!("CARGO_PKG_VERSION"), "\n");
 
 /// Decodes a value of any version and encodes it.
 type Recode = fn(&[u8]) -> Result<Vec<u8>, StorageError>;
