@@ -15,6 +15,9 @@ pub enum Error {
     /// This version of Janua is too old for its cluster.
     #[error("{0}")]
     TooOld(String),
+    /// The data is from Janua 0.3.0 or 0.2.0. That version must open it once, and stop regularly, before it can migrate.
+    #[error("{0}")]
+    OlderData(String),
     /// An operation has failed, such as binding a port or opening the data directory.
     #[error("{0}")]
     Operation(String),

@@ -75,6 +75,8 @@ pub mod config;
 #[doc(hidden)]
 pub mod document;
 #[doc(hidden)]
+pub mod migration;
+#[doc(hidden)]
 pub mod restore;
 #[doc(hidden)]
 pub mod serve;

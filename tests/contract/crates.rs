@@ -46,6 +46,11 @@ fn allowed(path: &str) -> Option<BTreeSet<String>> {
             }
             _ => vec!["http/pages".into(), format!("actors/{name}")],
         },
+        // The migration converts the records of all extensions.
+        Some(("storage", "migration")) => {
+            let extensions = EXTENSIONS.iter().map(|name| format!("storage/{name}"));
+            extensions.chain(["storage".into()]).collect()
+        }
         // The importers check values with the rules of the server.
         Some(("node", "importers")) => {
             vec!["http".into(), "actors/openid".into(), "actors/ldap".into()]

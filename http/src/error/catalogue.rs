@@ -236,9 +236,9 @@ catalogue! {
     LastLoginMethod(LastLoginMethod) = row(S::CONFLICT, "last_login_method",
         "This is the last way to sign in, or a required factor; add another one first")
         .form(None);
-    /// The idempotency key was used for another request.
+    /// The idempotency key was used for another request, or before the migration of the data from Janua 0.3.0 or 0.2.0.
     IdempotencyConflict(IdempotencyConflict) = row(S::CONFLICT, "idempotency_conflict",
-        "The Idempotency-Key was used for another request; send a new one");
+        "The Idempotency-Key was already used; another request needs a new one");
     /// The resource does not have the version that the client expects.
     PreconditionFailed(PreconditionFailed) = row(S::PRECONDITION_FAILED, "precondition_failed",
         "The resource has changed; read it again");

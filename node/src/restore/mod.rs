@@ -13,6 +13,7 @@ use janua_actors::request::context::Context;
 use janua_actors::runtime::Runtime;
 use janua_base::encryption::Key;
 use janua_base::task;
+use janua_engine::backup::ArchiveError;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::recovery::RecoveredShard;
 use janua_engine::{Options, is_in_use};
@@ -106,7 +107,10 @@ async fn restore_file(config: &Config, file: &Path, key: &RecoveryKey) -> Result
     let wrapping = wiring::wrapping_keys(config)?;
     let cut = RestorePoint::End;
     ensure_empty(&config.node.data_dir)?;
-    let contents = inspect(file, key).map_err(|error| about(&error))?;
+    let contents = inspect(file, key).map_err(|error| match error {
+        ArchiveError::OlderEntries => Error::OlderData(about(&error).to_string()),
+        error => about(&error),
+    })?;
     contents.check(&cut).map_err(|error| about(&error))?;
     let shards = contents.cluster.shards;
     if u64::from(shards) != config.cluster.shards.0 {
@@ -211,9 +215,29 @@ pub async fn fork_cluster(
     report.map_err(failed)
 }
 
+/// The files that a recovery or a migration replaces, including the identity of the node in the old cluster.
+///
+/// Decision: the secret remains. With it, nodes of the old cluster learn that it was superseded, and
+/// do not start beside the new one.
+const REPLACED_NAMES: [&str; 7] =
+    ["format", "clean", "log", "state", "snapshots", "node", "join.ticket"];
+
+/// Replaces the files of a node with those in its subdirectory `new`, and keeps them in the existing subdirectory `kept`.
+/// An interrupted call can be repeated.
+pub fn replace_files(directory: &Path, new: &str, kept: &str) -> Result<(), Error> {
+    let unusable = |error: std::io::Error| failed(format!("{}: {error}", directory.display()));
+    let kept = directory.join(kept);
+    let is_old = |name: &&str| directory.join(name).exists() && !kept.join(name).exists();
+    for name in REPLACED_NAMES.into_iter().filter(is_old) {
+        fs::rename(directory.join(name), kept.join(name)).map_err(unusable)?;
+    }
+    File::open(kept).and_then(|kept| kept.sync_all()).map_err(unusable)?;
+    move_into_place(&directory.join(new), directory)
+}
+
 /// Moves a complete data directory into place. `format` is moved last, because only a directory
 /// with this file counts as a data directory.
-pub fn move_into_place(from: &Path, to: &Path) -> Result<(), Error> {
+fn move_into_place(from: &Path, to: &Path) -> Result<(), Error> {
     let unusable = |error: std::io::Error| failed(format!("{}: {error}", to.display()));
     let entries = fs::read_dir(from).map_err(unusable)?;
     let mut names = Vec::new();

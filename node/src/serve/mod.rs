@@ -8,7 +8,7 @@ pub mod membership;
 mod monitoring;
 pub mod permission;
 pub mod ports;
-mod rejoin;
+pub mod rejoin;
 mod running;
 mod sampling;
 pub mod wiring;
@@ -102,6 +102,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     if let Some(port) = ports.metrics {
         server.listen(port.register()?, Listener::Metrics);
     }
+    crate::migration::before_start(&config.node.data_dir).await?;
     let claim = claim(&config, &builder.inputs, builder.dev_server_token.is_some())?;
     let access = ports.local.as_ref().map(|port| LocalAccess { port: port.address.port(), token });
     if let Some(port) = ports.local {

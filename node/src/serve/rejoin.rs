@@ -15,7 +15,7 @@ use crate::error::{Error, failed};
 /// File that marks an outdated directory until the node has rejoined.
 const MARKER: &str = "outdated";
 /// Subdirectory that keeps the outdated files.
-const OLD_FILES: &str = "before-rejoin";
+pub const OLD_FILES: &str = "before-rejoin";
 /// The outdated files. The identity is last, and shows that all others were moved.
 const NAMES: [&str; 6] = ["format", "clean", "log", "state", "snapshots", "node"];
 
@@ -24,13 +24,18 @@ pub fn rejected(directory: &Path, refusal: &Refusal) -> Error {
     if !matches!(refusal, Refusal::Outdated(_)) {
         return failed(refusal);
     }
-    match write_durably(&RealDisk, &directory.join(MARKER), b"") {
+    match mark(directory) {
         Ok(()) => failed(format!(
             "{refusal}. The next start moves the old files to {} and joins the cluster again",
             directory.join(OLD_FILES).display()
         )),
         Err(error) => failed(format!("{refusal}, and the directory cannot be written: {error}")),
     }
+}
+
+/// Marks a directory as outdated.
+pub fn mark(directory: &Path) -> std::io::Result<()> {
+    write_durably(&RealDisk, &directory.join(MARKER), b"")
 }
 
 /// Moves the files of an outdated directory aside. Returns the identity that the node had.

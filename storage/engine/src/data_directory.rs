@@ -140,7 +140,7 @@ impl DataDirectory {
     }
 }
 
-/// Rejects a directory with a data version below the oldest supported one. Creates and changes no file.
+/// Rejects a directory with a data version below the oldest supported one, which must be migrated first. Creates and changes no file.
 pub fn reject_obsolete(dir: &Path) -> Result<(), OpenError> {
     let content = fs::read_to_string(dir.join("format")).unwrap_or_default();
     // In every release, the first line begins with these words and ends with the version.
@@ -181,7 +181,8 @@ pub fn lock_for_reading(dir: &Path) -> Result<Option<File>, OpenError> {
     Ok(lock)
 }
 
-fn lock(dir: &Path) -> Result<File, OpenError> {
+/// Locks a directory of any version, until the file is dropped.
+pub fn lock(dir: &Path) -> Result<File, OpenError> {
     let mut options = File::options();
     let file = options.write(true).create(true).truncate(false).open(dir.join("lock"));
     try_lock(file.map_err(|error| OpenError::unusable(dir, error))?, dir)

@@ -22,9 +22,9 @@ pub enum OpenError {
     /// Another process uses the directory.
     #[error("data directory {path} is in use by another process", path = .0.display())]
     Locked(PathBuf),
-    /// The directory has a data version that this program no longer reads.
+    /// The directory has a data version that must be migrated first.
     #[error(
-        "data directory {path} is from Janua 0.3.0 or earlier, and this program cannot read it: {help}",
+        "data directory {path} is from Janua 0.3.0 or earlier, and needs `janua migrate` first: {help}",
         help = OLDER_DATA_HELP,
         path = .0.display()
     )]

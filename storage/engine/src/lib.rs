@@ -42,6 +42,7 @@ mod shard;
 mod shards;
 mod snapshot;
 mod space;
+pub mod stopped_database;
 pub mod stopped_node;
 mod supervise;
 mod suspend;
@@ -61,7 +62,7 @@ use std::time::Duration;
 
 pub use self::applied::AppliedEntry;
 pub use self::data_directory::{
-    Claim, VERSION as DATA_VERSION, is_in_use, is_stopped, reject_obsolete, shards_of,
+    Claim, VERSION as DATA_VERSION, is_in_use, is_stopped, lock, reject_obsolete, shards_of,
 };
 pub use self::dispute::Findings;
 pub use self::error::{Cause, OpenError, Unavailable};

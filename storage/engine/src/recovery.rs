@@ -20,7 +20,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
-use janua_base::transaction::Transaction;
+use janua_base::transaction::{Overlay, Transaction};
 use janua_base::version::NEWEST;
 use openraft::storage::RaftLogStorage;
 
@@ -32,6 +32,7 @@ use super::log::store::ShardLog;
 use super::payload::payload_of;
 use super::raft::{Entry, Membership, Vote, position};
 use super::snapshot::{SnapshotFile, Snapshots};
+use super::stopped_database::AppliedReplica;
 use super::tree::Tree;
 use super::tree::store::Store;
 use super::{Logic, Options, Timeline, View};
@@ -158,6 +159,17 @@ impl RecoveringShard {
     /// Returns the records after the entries so far.
     pub fn records(&self) -> View {
         View(self.tree.clone())
+    }
+
+    /// Writes records without a log entry.
+    pub fn write(&self, writes: &Overlay) -> Result<(), StorageError> {
+        self.tree.commit(writes, None, None)?;
+        self.tree.flush_if_full()
+    }
+
+    /// Takes the log position of the replica whose records were written, so that the new log continues it.
+    pub fn continue_after(&self, replica: &AppliedReplica) -> Result<(), StorageError> {
+        self.tree.commit(&Overlay::new(), replica.last_applied(), None)
     }
 
     pub(crate) fn take(&mut self, entry: &Entry, until: CutOff) -> Result<(), StorageError> {

@@ -105,15 +105,7 @@ impl StoppedNode {
     pub fn open(options: &Options, logic: &dyn Logic, scratch: &Path) -> Result<Self, OpenError> {
         let dir = &options.data_dir;
         let lock = lock_for_reading(dir)?;
-        let copy = Scratch::copy_of(dir, scratch).map_err(|error| {
-            if error.kind() == io::ErrorKind::StorageFull {
-                return OpenError::unusable(scratch, error);
-            }
-            OpenError::unusable(
-                dir,
-                format!("its copy in {} has failed: {error}", scratch.display()),
-            )
-        })?;
+        let copy = Scratch::copy_of(dir, &["log", "snapshots", "state"], scratch)?;
         let of_copy = Options { data_dir: scratch.into(), ..options.clone() };
         let is_clean = dir.join(CLEAN).exists();
         let files = CopiedFiles::open(&of_copy, is_clean)?;
@@ -267,14 +259,24 @@ fn entry_after(log: Option<&ShardLog>, previous: Option<LogId>) -> Option<Entry>
 }
 
 /// A directory that is removed on drop.
-struct Scratch(PathBuf);
+pub(crate) struct Scratch(PathBuf);
 
 impl Scratch {
-    fn copy_of(dir: &Path, path: &Path) -> io::Result<Self> {
+    /// Copies these subdirectories of `dir` to `path`.
+    pub(crate) fn copy_of(dir: &Path, names: &[&str], path: &Path) -> Result<Self, OpenError> {
+        Self::copy(dir, names, path).map_err(|error| {
+            if error.kind() == io::ErrorKind::StorageFull {
+                return OpenError::unusable(path, error);
+            }
+            OpenError::unusable(dir, format!("its copy in {} has failed: {error}", path.display()))
+        })
+    }
+
+    fn copy(dir: &Path, names: &[&str], path: &Path) -> io::Result<Self> {
         // An interrupted command may have left its copy.
         drop(fs::remove_dir_all(path));
         let scratch = Self(path.into());
-        for name in ["log", "snapshots", "state"] {
+        for name in names {
             if dir.join(name).try_exists()? {
                 copy_directory(&dir.join(name), &path.join(name))?;
             }

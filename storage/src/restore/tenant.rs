@@ -57,6 +57,12 @@ pub fn read_tenant(
     Ok(head)
 }
 
+/// Reads the head of the backup of one tenant. `None` for the backup of a cluster.
+pub fn read_tenant_head(file: &Path, key: &RecoveryKey) -> Result<Option<RangeHead>, RestoreError> {
+    let Item::Range(head) = open(file, key)?.item()? else { return Ok(None) };
+    Ok(Some(head))
+}
+
 /// Reads the backup of one tenant to its end, and returns its head and the fingerprint of its signer. `None` for the
 /// backup of a cluster.
 pub fn inspect_tenant(

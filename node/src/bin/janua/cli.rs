@@ -22,6 +22,7 @@ use crate::commands::init::Init;
 use crate::commands::key::KeyCommand;
 use crate::commands::ldap::LdapCommand;
 use crate::commands::member::MemberCommand;
+use crate::commands::migrate::Migrate;
 use crate::commands::operator_token::OperatorTokenCommand;
 use crate::commands::organization::OrganizationCommand;
 use crate::commands::restore::Restore;
@@ -61,6 +62,8 @@ pub enum Command {
     Backup(Backup),
     /// Create the data directory of a new cluster from a backup
     Restore(Restore),
+    /// Convert the data directories of a stopped cluster of Janua 0.3.0 or 0.2.0
+    Migrate(Migrate),
     /// Manage the cluster
     #[command(subcommand)]
     Cluster(ClusterCommand),

@@ -18,6 +18,8 @@ pub enum Failure {
     Document(Vec<Fault>),
     /// Failed operation: exit code 1. One line for the operator.
     Operation(String),
+    /// Data that Janua 0.3.0 must open first: exit code 1. `old_program` adds the commands for that.
+    OlderData(String),
     /// Invalid command line: exit code 2. One line.
     Usage(String),
     /// Invalid configuration that is already reported: exit code 2.
@@ -38,6 +40,7 @@ impl From<janua::Error> for Failure {
         match error {
             janua::Error::Configuration(problems) => Self::Configuration(problems),
             janua::Error::TooOld(line) => Self::Usage(line),
+            janua::Error::OlderData(reason) => Self::OlderData(reason),
             error => failed(error),
         }
     }
@@ -50,7 +53,9 @@ impl Failure {
         let (exit_code, code, lines, problems) = match self {
             Self::Configuration(all) => (2, "configuration", lines_of(all), json!(all)),
             Self::Document(all) => (1, "failed", lines_of(all), json!(all)),
-            Self::Operation(line) => (1, "failed", vec![line.clone()], Value::Null),
+            Self::Operation(line) | Self::OlderData(line) => {
+                (1, "failed", vec![line.clone()], Value::Null)
+            }
             Self::Usage(line) => (2, "usage", vec![line.clone()], Value::Null),
             Self::ConfigurationReported => return ExitCode::from(2),
             Self::CheckReported => return ExitCode::FAILURE,

@@ -7,6 +7,7 @@ mod failure;
 mod location;
 mod lookup;
 mod offline;
+mod old_program;
 mod output;
 mod ownership;
 mod remote;
@@ -51,6 +52,7 @@ fn main() -> ExitCode {
         Command::Demo(demo) => commands::demo::run(&demo),
         Command::Backup(backup) => commands::backup::run(&backup),
         Command::Restore(restore) => commands::restore::run(&restore),
+        Command::Migrate(migrate) => commands::migrate::run(&migrate),
         Command::Admin(admin) => commands::administrators::run(&admin),
         Command::Tenant(it) => commands::tenant::run(&it.command, &it.flags),
         Command::Apply(command) => return commands::apply::run(&command),

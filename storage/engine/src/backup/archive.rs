@@ -236,7 +236,11 @@ impl<R: Read> Reader<R> {
     /// Reads the next item.
     pub fn item(&mut self) -> Result<Item, ArchiveError> {
         let bytes = Zeroizing::new(self.sized(MAX_ITEM_BYTES)?);
-        Ok(codec::decode(&bytes)?)
+        match codec::decode(&bytes) {
+            Ok(item @ (Item::Range(_) | Item::Records(_) | Item::End)) => Ok(item),
+            _ if self.decryptor.is_older => Err(ArchiveError::OlderEntries),
+            item => Ok(item?),
+        }
     }
 
     /// Fills `buffer` with content that the last item has announced.

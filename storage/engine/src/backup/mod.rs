@@ -45,12 +45,15 @@ pub enum ArchiveError {
     /// The archive contains a range of keys or an increment instead of a cluster. The text says how to restore it.
     #[error("{0}")]
     OfRange(&'static str),
-    /// The archive has a version that this program no longer reads.
-    #[error(
-        "it is from Janua 0.3.0 or earlier, and this program cannot read it: {help}",
-        help = OLDER_DATA_HELP
-    )]
+    /// The archive is from Janua 0.1.0.
+    #[error("it is from Janua 0.1.0, whose data moves by export and import: {OLDER_DATA_HELP}")]
     Obsolete,
+    /// The archive has log entries of a data version whose rules this program lacks.
+    #[error(
+        "it is a backup of a cluster of Janua 0.3.0 or 0.2.0, and only that program can apply its \
+         log entries: {OLDER_DATA_HELP}"
+    )]
+    OlderEntries,
     /// A newer version of the program wrote the archive.
     #[error("it has version {found}, this program reads up to {known}: use a newer version of it")]
     Newer {

@@ -17,6 +17,8 @@ use super::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
 
 const MAGIC: &[u8; 8] = b"JANUABAK";
 const VERSION: u32 = 3;
+/// The version of Janua 0.2.0 and 0.3.0. Its encryption and its archives of ranges have the present form.
+const PREVIOUS_VERSION: u32 = 2;
 /// Length of the address: magic, version, public half of the recovery key, ephemeral public key.
 const ADDRESS: usize = 8 + 4 + 32 + 32;
 /// Length of the head: the address, and a MAC of it under a key that only the cluster and the
@@ -78,6 +80,8 @@ pub struct Decryptor<R> {
     content: Vec<u8>,
     used: usize,
     ended: bool,
+    /// True if the archive has [`PREVIOUS_VERSION`].
+    pub(super) is_older: bool,
     /// Digest of the content that was taken.
     pub(super) digest: Sha256,
 }
@@ -96,7 +100,7 @@ impl<R: Read> Decryptor<R> {
             return Err(ArchiveError::CutShort { at: read as u64 });
         }
         let version = u32::from_be_bytes([head[8], head[9], head[10], head[11]]);
-        if version < VERSION {
+        if version < PREVIOUS_VERSION {
             return Err(ArchiveError::Obsolete);
         }
         if version > VERSION {
@@ -121,6 +125,7 @@ impl<R: Read> Decryptor<R> {
             content: Vec::new(),
             used: 0,
             ended: false,
+            is_older: version < VERSION,
             digest: Sha256::new(),
         })
     }

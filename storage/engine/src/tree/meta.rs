@@ -92,3 +92,13 @@ mod tests {
         golden::check("golden/tree.txt", &formats);
     }
 }
+
+/// Function that converts encoded metadata of another data version to the present form.
+pub type ConvertMeta = fn(&[u8]) -> Result<Vec<u8>, StorageError>;
+
+/// Converts stored metadata. Returns `None` if it is damaged.
+pub fn convert_meta(stored: IVec, convert: ConvertMeta) -> Option<IVec> {
+    let block = Block::open(META.into(), stored)?;
+    let (_, stored) = block::encode(&[(META, convert(block.get(META)?).ok()?)]);
+    Some(stored)
+}

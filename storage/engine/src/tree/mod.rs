@@ -50,7 +50,7 @@ use self::cleaner::Cleaner;
 use self::comparison::Comparison;
 use self::digest::Digest;
 use self::journal::{Deferred, Destinations, JOURNAL, Journal};
-pub use self::meta::Meta;
+pub use self::meta::{ConvertMeta, Meta};
 use self::meta::{META, read_meta, record_bytes, write_meta};
 use self::mirror::Mirror;
 use self::online_verification::OnlineVerification;

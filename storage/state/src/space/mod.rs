@@ -12,6 +12,7 @@ use janua_base::space::SpaceState;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::usage::Usage;
+pub use self::usage::recount;
 use crate::frame::administrator::Role;
 use crate::frame::authorization::Principal;
 use crate::frame::capability::{Capability, RecordType, registry};

@@ -110,6 +110,16 @@ pub(crate) fn end(context: &mut ApplyContext<'_, '_>, id: OrganizationId) {
     context.delete::<OrganizationStorage>(id);
 }
 
+/// Replaces the use of an organization, unless it was deleted.
+pub(super) fn set_used(
+    context: &mut ApplyContext<'_, '_>,
+    id: OrganizationId,
+    used: u64,
+) -> Result<(), StorageError> {
+    let Some(before) = context.get::<OrganizationStorage>(id)? else { return Ok(()) };
+    context.put::<OrganizationStorage>(id, &OrganizationStorage { used, ..before })
+}
+
 /// Changes the use of an organization. Returns true if it exceeds the quota afterwards.
 pub(super) fn add(
     context: &mut ApplyContext<'_, '_>,

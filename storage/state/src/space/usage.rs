@@ -1,6 +1,7 @@
 //! Measurement of the bytes that a command adds to tenants and organizations.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, TenantNumber};
@@ -94,4 +95,33 @@ impl Usage {
     fn add(&mut self, tenant: TenantNumber, bytes: i64) {
         *self.tenants.entry(tenant).or_insert(0) += bytes;
     }
+}
+
+/// Counts the use of the tenant and of its organizations from all its records. It reads the whole tenant, so no command
+/// may call it.
+pub fn recount(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    let mut used = 0;
+    let mut shares = BTreeMap::<OrganizationId, u64>::new();
+    let mut count = |key: &[u8], value: &[u8]| -> Result<(), StorageError> {
+        used += TenantStorage::size_of(key, value);
+        let Some((_, kind)) = record::type_of(key) else { return Ok(()) };
+        let known = registry().record(kind)?;
+        if known.bound == Bound::Quota
+            && let Some(share) = (known.quota_share)(key, value)?
+        {
+            *shares.entry(share.organization).or_default() += share.bytes as u64;
+        }
+        Ok(())
+    };
+    let mut counted = Ok(());
+    context.records().scan(&record::all_of(context.tenant), None, &mut |key, value| {
+        counted = count(key, value);
+        if counted.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    })?;
+    counted?;
+    for (id, used) in shares {
+        organizations::set_used(context, id, used)?;
+    }
+    let Some(before) = context.get::<TenantStorage>(())? else { return Ok(()) };
+    context.put::<TenantStorage>((), &TenantStorage { used, ..before })
 }

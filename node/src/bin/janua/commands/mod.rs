@@ -20,6 +20,7 @@ pub mod key;
 pub mod ldap;
 pub mod manual;
 pub mod member;
+pub mod migrate;
 pub mod operator_token;
 pub mod organization;
 pub mod restore;

@@ -20,6 +20,7 @@ use parking_lot::Mutex;
 use super::Tree;
 use super::cache::RecordCache;
 use super::cleaner::Cleaner;
+use super::meta::{ConvertMeta, META, convert_meta};
 use super::watchdog::{self, Limits};
 use crate::files::private_dir;
 use crate::space::Space;
@@ -128,6 +129,18 @@ impl Store {
             }
         }
         self.fresh(shard)
+    }
+
+    /// Converts the metadata of all trees of a shard, before one of them is opened. Damaged metadata stays as it is.
+    pub fn convert_meta(&self, shard: ShardId, convert: ConvertMeta) -> Result<(), StorageError> {
+        for generation in self.generations(shard)? {
+            let records = self.with(|db| db.open_tree(name(shard, generation)))?;
+            let stored = guarded(|| records.get(META))?;
+            if let Some(converted) = stored.and_then(|stored| convert_meta(stored, convert)) {
+                guarded(|| records.insert(META, converted))?;
+            }
+        }
+        Ok(())
     }
 
     /// Creates another, empty tree of a shard.

@@ -323,7 +323,7 @@ impl View<'_> {
     }
 
     /// The role itself, or `viewer` if it was deleted.
-    pub(crate) fn role_or_viewer(
+    pub fn role_or_viewer(
         &self,
         organization: OrganizationId,
         id: RoleId,

@@ -65,8 +65,8 @@ impl Member {
         Ok(self.index_seat(context, is_deactivated)?)
     }
 
-    /// Adds or removes the member's [`ReleasedSeat`].
-    pub(super) fn index_seat(
+    /// Adds the member to the index of deactivated members, or removes them from it.
+    pub fn index_seat(
         &self,
         context: &mut ApplyContext<'_, '_>,
         is_released: bool,

@@ -51,7 +51,7 @@ impl Member {
     }
 
     /// True if the directory of the organization has suspended the membership or the account.
-    pub(super) fn is_deactivated(&self, view: &View<'_>) -> Result<bool, StorageError> {
+    pub fn is_deactivated(&self, view: &View<'_>) -> Result<bool, StorageError> {
         Ok(self.is_suspended || self.has_suspended_account(view)?)
     }
 

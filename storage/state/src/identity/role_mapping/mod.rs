@@ -126,7 +126,7 @@ impl RoleMapping {
     /// Rejects the role `owner`, and an entry that would have no effect.
     ///
     /// Invariant: no mapping makes an owner. A demoted owner could otherwise regain the role by a login.
-    fn check(&self) -> Result<(), Rejection> {
+    pub fn check(&self) -> Result<(), Rejection> {
         if self.default_role == RoleId::OWNER {
             return Err(Rejection::MappingGivesOwner("defaultRole".into()));
         }

@@ -92,11 +92,7 @@ impl RoleRules {
     }
 
     /// Returns the member with the roles that follow from the present state, at a login, a join, or the end of ownership.
-    pub(crate) fn evaluate(
-        &self,
-        view: &View<'_>,
-        member: &Member,
-    ) -> Result<Member, StorageError> {
+    pub fn evaluate(&self, view: &View<'_>, member: &Member) -> Result<Member, StorageError> {
         Ok(self.decide(member, &self.facts(view, member)?))
     }
 

@@ -15,13 +15,16 @@ use janua::config::Config;
 use janua::restore::{consequences, ensure_empty, restore};
 use janua::serve::wiring;
 use janua_base::timestamp::Timestamp;
+use janua_engine::backup::ArchiveError;
 use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::recovery::RecoveredShard;
 use janua_identity::tenants::ForkReport;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::restore::tenant::inspect_tenant;
-use janua_storage::restore::{ArchiveSummary, RestorePoint, Unpacked, exact, inspect, inventories};
+use janua_storage::restore::{
+    ArchiveSummary, RestoreError, RestorePoint, Unpacked, exact, inspect, inventories,
+};
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
@@ -30,6 +33,7 @@ use crate::cli::Settings;
 use crate::commands::backup::{KeySource, dispute_warnings};
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
+use crate::old_program;
 use crate::output::{print, print_error, print_result};
 use crate::ownership::become_owner;
 
@@ -66,8 +70,27 @@ fn parse_moment(text: &str) -> Result<Timestamp, &'static str> {
 /// Restores or checks a backup.
 pub fn run(command: &Restore) -> Result<(), Failure> {
     let config = command.settings.load()?;
+    restore_or_check(command, &config).map_err(|failure| {
+        let steps = [("Run the same command with it:", vec![old_program::same_command(&config)])];
+        let end = "Then start this program on the restored directory, which it migrates.";
+        old_program::explain(failure, &steps, end)
+    })
+}
+
+/// The failure of a backup that cannot be read.
+fn unreadable(location: &str, error: impl Into<RestoreError>) -> Failure {
+    let error = error.into();
+    let line = format!("{location}: {error}");
+    match error {
+        RestoreError::Archive(ArchiveError::OlderEntries) => Failure::OlderData(line),
+        RestoreError::OtherSigner(_) => Failure::Usage(line),
+        _ => Failure::Operation(line),
+    }
+}
+
+fn restore_or_check(command: &Restore, config: &Config) -> Result<(), Failure> {
     if command.source.list {
-        return source::list(&config, command.key.read()?.as_ref(), command.json);
+        return source::list(config, command.key.read()?.as_ref(), command.json);
     }
     let key = command.key.require()?;
     let cut = command.at.map_or(RestorePoint::End, RestorePoint::Time);
@@ -75,19 +98,19 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     let wrapping = if command.check {
         WrappingKeys::default()
     } else {
-        wiring::wrapping_keys(&config).map_err(|error| failed(format!("{error}. {NEW_KEY}")))?
+        wiring::wrapping_keys(config).map_err(|error| failed(format!("{error}. {NEW_KEY}")))?
     };
     let opened = command.source.open();
     if !command.check {
         become_owner(directory)?;
         ensure_empty(directory)?;
     }
-    let backup = command.source.fetch(&config, &key, &cut, opened)?;
-    let about = |error: &dyn std::fmt::Display| failed(format!("{}: {error}", backup.location));
+    let backup = command.source.fetch(config, &key, &cut, opened)?;
+    let location = &backup.location;
     if command.check
         && backup.contents.is_none()
         && let Some((head, signer)) =
-            inspect_tenant(&backup.file, &key, &cut).map_err(|error| about(&error))?
+            inspect_tenant(&backup.file, &key, &cut).map_err(|error| unreadable(location, error))?
     {
         let cluster = hex(&head.cluster);
         let begun = head.begun.to_string();
@@ -105,8 +128,8 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         return print_result(command.json, &report, &(text + &dispute_warnings(head.disputed)));
     }
     let contents = backup.contents.clone().map_or_else(|| inspect(&backup.file, &key), Ok);
-    let contents = contents.map_err(|error| about(&error))?;
-    contents.check(&cut).map_err(|error| about(&error))?;
+    let contents = contents.map_err(|error| unreadable(location, error))?;
+    contents.check(&cut).map_err(|error| unreadable(location, error))?;
     if command.check {
         let lost = block_on(async { lost_tenants(&backup.file, &contents, &key, &cut) })?;
         return print(&contents_report(&contents, &lost, &backup.location, command.json));
@@ -118,9 +141,9 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         exact(contents.reached(&cut))
     ));
     dispute_warnings(&contents.cluster.disputed).lines().for_each(print_error);
-    let restoring = restore(&config, &wrapping, &backup.file, &key, &cut, &contents);
+    let restoring = restore(config, &wrapping, &backup.file, &key, &cut, &contents);
     let (reached, report) = block_on(async { Ok(restoring.await?) })?;
-    print(&restore_report(&config, &contents, &cut, &reached, &report, command.json))
+    print(&restore_report(config, &contents, &cut, &reached, &report, command.json))
 }
 
 /// Returns the slugs of the registered tenants of which a backup has no records.

@@ -161,10 +161,10 @@ async fn select(
     authentic.sort_by_key(|(name, head, bytes)| (head.stamp(), *name == name_of(head), *bytes));
     let authentic: Vec<_> = authentic.into_iter().map(|(name, head, _)| (name, head)).collect();
     let Some(readable @ (_, head)) = authentic.last() else {
-        let missing = || missing(store, wanted);
-        return Err(failed(
-            unusable.last().map_or_else(missing, |(name, error)| about(name, error)),
-        ));
+        let Some((name, error)) = unusable.pop() else {
+            return Err(failed(missing(store, wanted)));
+        };
+        return Err(super::unreadable(&store.location(name.as_str()), error));
     };
     for (later, error) in unusable.iter().filter(|(other, _)| !other.is_before(head.stamp())) {
         let problem = about(later, error);

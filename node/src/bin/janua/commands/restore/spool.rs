@@ -31,6 +31,8 @@ pub struct Spool {
     pub credentials: BTreeMap<&'static str, u64>,
     pub has_saml_keys: bool,
     pub domain: TenantDomain,
+    /// The report of the conversion, if the backup is from Janua 0.3.0 or 0.2.0.
+    pub migration: Option<janua_migration::Report>,
 }
 
 impl Spool {
@@ -46,6 +48,7 @@ impl Spool {
             credentials,
             has_saml_keys,
             domain: TenantDomain::default(),
+            migration: None,
         })
     }
 

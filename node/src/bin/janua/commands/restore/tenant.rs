@@ -19,11 +19,12 @@ use janua_base::task;
 use janua_base::timestamp::Timestamp;
 use janua_engine::backup::archive::RangeHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_migration::read_tenant;
 use janua_services::clock::{Clock, SystemClock};
 use janua_state::frame::record::Record;
 use janua_state::identity::tenants::{PublicAddress, Tenant};
-use janua_storage::restore::tenant::{Selection, read_tenant};
-use janua_storage::restore::{ArchiveSummary, RestoreError, RestorePoint, exact};
+use janua_storage::restore::tenant::Selection;
+use janua_storage::restore::{ArchiveSummary, RestorePoint, exact};
 use reqwest::{Method, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -36,6 +37,7 @@ use super::source::LocalBackup;
 use super::spool::Spool;
 use crate::commands::backup::{KeySource, save_tenant};
 use crate::failure::{Failure, failed};
+use crate::old_program::{self, OLD_PROGRAM};
 use crate::output::{print_error, shell_word};
 use crate::remote::{OperatorClient, Remote, tenant_name};
 use crate::reply::{Envelope, Reply, Resource};
@@ -148,11 +150,14 @@ impl RestoreTenant {
             node.data_with_retries(|| node.request(Method::GET, "/admin/cluster")).await?;
         let mut signers = vec![text(&status.signer)];
         signers.extend(self.signer.clone());
-        let backup = self.fetch(remote, &key, Some(&status.cluster_id)).await?;
+        let explain = |failure| self.explain_older_backup(failure, remote);
+        let backup = self.fetch(remote, &key, Some(&status.cluster_id)).await.map_err(explain)?;
         let scratch = tempfile::tempdir().map_err(temporary)?;
         remove_on_interruption(scratch.path().into())?;
         let at = self.at.or(backup.contents.as_ref().map(ArchiveSummary::latest));
-        let (head, tenant, mut spool) = self.read(backup, &key, &signers, scratch.path())?;
+        let (head, tenant, mut spool) =
+            self.read(backup, &key, &signers, scratch.path()).map_err(explain)?;
+        let migration = spool.migration.take();
         drop(scratch);
         let begun = head.begun;
         let reached = exact(at.unwrap_or(head.begun));
@@ -221,6 +226,10 @@ impl RestoreTenant {
             lines += "It signs with the SAML certificate of the backup. Applications that pin a later one reject it.\n";
         }
         lines.extend(change.map(|change| change.report(&mut restored)));
+        if let Some(report) = migration {
+            lines += &report.to_string();
+            restored["migration"] = json!(report);
+        }
         if let Some(file) = saved {
             let undo = self.undo_command(&file, remote);
             lines = format!("{lines}To undo this restore, run:\n\n  {undo}\n");
@@ -263,10 +272,8 @@ impl RestoreTenant {
         let selection = Selection { name, restore_point, scratch, signers, contents };
         let head =
             read_tenant(&backup.file, key, &selection, &mut |key, value| spool.add(key, value));
-        let head = head.map_err(|error| match error {
-            RestoreError::OtherSigner(_) => Failure::Usage(format!("{}: {error}", backup.location)),
-            _ => about(&error),
-        })?;
+        let (head, migration) = head.map_err(|error| super::unreadable(&backup.location, error))?;
+        spool.migration = migration;
         let selected = contents.map(|one| (one.cluster.cluster, one.cluster.begun));
         if selected.is_some_and(|selected| selected != (head.cluster, head.begun)) {
             return Err(about(&"it was replaced while it was read"));
@@ -390,12 +397,37 @@ impl RestoreTenant {
         Ok(file)
     }
 
+    /// Adds the commands that turn an old backup of a cluster into one that this program reads.
+    fn explain_older_backup(&self, failure: Failure, remote: &Remote) -> Failure {
+        let source = match &self.scheduled {
+            Some(name) => format!("--scheduled {}", shell_word(Path::new(name))),
+            None => self.file.as_deref().map(shell_word).unwrap_or_default(),
+        };
+        let config = remote.location.config.as_deref().map(shell_word);
+        let config = config.map(|file| format!(" --config {file}")).unwrap_or_default();
+        let at = self.at.map(|time| format!(" --at {}", exact(time))).unwrap_or_default();
+        let key = self.key_flag();
+        let commands = vec![
+            format!("{OLD_PROGRAM} restore {source}{at}{key}{config} --data-dir old-cluster"),
+            "janua migrate old-cluster".into(),
+            format!("janua backup migrated.backup{config} --data-dir old-cluster"),
+        ];
+        let steps =
+            [("Restore the cluster with it, migrate the result, and back that up:", commands)];
+        let end = "Then restore the tenant from migrated.backup, with the same recovery key, and delete old-cluster.";
+        old_program::explain(failure, &steps, end)
+    }
+
+    fn key_flag(&self) -> String {
+        let file = self.key.recovery_key_file.as_deref().map(shell_word);
+        file.map(|file| format!(" --recovery-key-file {file}")).unwrap_or_default()
+    }
+
     fn undo_command(&self, saved: &Path, remote: &Remote) -> String {
         let target = self.target();
         let saved = shell_word(saved);
         let flags = remote.flags();
-        let key = self.key.recovery_key_file.as_deref().map(shell_word);
-        let key = key.map(|file| format!(" --recovery-key-file {file}")).unwrap_or_default();
+        let key = self.key_flag();
         format!("janua tenant restore {target} {saved} --replace{key}{flags}")
     }
 }

@@ -22,6 +22,7 @@ use self::dev_server::DevServer;
 use crate::cli::Serve;
 use crate::failure::{Failure, failed};
 use crate::location::remember_dev_server;
+use crate::old_program;
 use crate::output::{GeneratedKeys, Output};
 use crate::ownership::become_owner;
 use crate::{shutdown, systemd};
@@ -39,7 +40,10 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
     }
     let ports = Ports::open(&config, true)?;
     become_owner(&config.node.data_dir)?;
-    reject_obsolete(&config.node.data_dir).map_err(failed)?;
+    if command.dev {
+        // The keys of a development server are read before its node starts, and so before its migration.
+        reject_obsolete(&config.node.data_dir).map_err(failed)?;
+    }
     let dev_server = command.dev.then(|| DevServer::open(&config, command.empty)).transpose()?;
     if let Some(dev_server) = &dev_server {
         let listen = ports.public.as_ref().map_or(config.http.listen, |port| port.address);
@@ -71,7 +75,11 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
     let builder = builder.metrics(move || metrics.render());
     let served = executor.block_on(serve(builder, &config, ports, output, dev_server));
     executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);
-    served
+    served.map_err(|failure| {
+        let steps = [("Start the node with it:", vec![old_program::same_command(&config)])];
+        let end = "Wait until it is ready, stop it with Ctrl-C, and repeat this command.";
+        old_program::explain(failure, &steps, end)
+    })
 }
 
 async fn serve(

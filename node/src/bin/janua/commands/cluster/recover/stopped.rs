@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use janua::config::Config;
-use janua::restore::{fork_cluster, move_into_place};
+use janua::restore::{fork_cluster, replace_files};
 use janua::serve::data_dir::{INCOMPLETE, REPLACED_FILES, make_private};
 use janua::serve::membership::known_secrets;
 use janua::serve::wiring;
@@ -41,20 +41,13 @@ use crate::output::print;
 /// The subdirectory with the copy from which the files are read.
 const COPY: &str = ".copy";
 
-/// The replaced files, including the identity of the node in the old cluster.
-///
-/// Decision: the secret remains. With it, nodes of the old cluster learn that it was superseded, and
-/// do not start beside the new one.
-const REPLACED_NAMES: [&str; 7] =
-    ["format", "clean", "log", "state", "snapshots", "node", "join.ticket"];
-
 /// Reports the possible losses and, with `--yes`, creates the new cluster.
 pub fn run(command: &Recover, config: &Config, wrapping: &WrappingKeys) -> Result<(), Failure> {
     let directory = &config.node.data_dir;
     let before = directory.join(REPLACED_FILES);
     if before.exists() && directory.join(INCOMPLETE).exists() {
         // An earlier run was interrupted at this point, after the new cluster was complete.
-        replace_files(directory)?;
+        replace_files(directory, INCOMPLETE, REPLACED_FILES)?;
         return print(&summary(directory, None, command.local.json));
     }
     if before.exists() {
@@ -202,19 +195,8 @@ async fn recover(
     fs::copy(directory.join("cluster.key"), unfinished.join("cluster.key")).map_err(unusable)?;
     let report = fork_cluster(config, &unfinished, wrapping).await?;
     make_private(&directory.join(REPLACED_FILES))?;
-    replace_files(directory)?;
+    replace_files(directory, INCOMPLETE, REPLACED_FILES)?;
     Ok(Recovered { reached, report })
-}
-
-/// Replaces the old files with the new ones. An interrupted call can be repeated.
-fn replace_files(directory: &Path) -> Result<(), Failure> {
-    let before = directory.join(REPLACED_FILES);
-    let is_old = |name: &&str| directory.join(name).exists() && !before.join(name).exists();
-    for name in REPLACED_NAMES.iter().filter(|name| is_old(name)) {
-        let moved = fs::rename(directory.join(name), before.join(name));
-        moved.map_err(|error| failed(format!("{}: {error}", directory.display())))?;
-    }
-    Ok(move_into_place(&directory.join(INCOMPLETE), directory)?)
 }
 
 fn report(
