@@ -31,13 +31,6 @@ const OAUTH_KEYS: [&str; 12] = [
     "require_nonce",
 ];
 
-/// Former names of keys, which still work, each with the present name.
-const FORMER_NAMES: [(&str, &str); 3] = [
-    ("webhooks.allowed_networks", "outbound.allowed_networks"),
-    ("webhooks.allow_private_addresses", "outbound.allow_private_addresses"),
-    ("ldap.allowed_networks", "outbound.ldap_networks"),
-];
-
 #[derive(Debug)]
 struct Entry {
     value: Value,
@@ -119,8 +112,6 @@ impl Layers {
     }
 
     fn add(&mut self, key: &str, value: Value, source: Source) {
-        let renamed = FORMER_NAMES.iter().find(|(former, _)| *former == key);
-        let key = renamed.map_or(key, |(_, present)| present);
         let empty_section = matches!(&value, Value::Table(table) if table.is_empty());
         if empty_section && self.is_section(key) {
             return;
@@ -172,9 +163,7 @@ impl Layers {
 
     fn is_section(&self, name: &str) -> bool {
         let prefix = format!("{name}.");
-        let former = FORMER_NAMES.map(|(former, _)| former);
-        let mut keys = self.defaults.keys().map(String::as_str).chain(former);
-        name.starts_with("oauth") || keys.any(|key| key.starts_with(&prefix))
+        name.starts_with("oauth") || self.defaults.keys().any(|key| key.starts_with(&prefix))
     }
 
     /// Suggests the keys of the section, or the existing sections.

@@ -186,18 +186,6 @@ fn networks_and_the_proxy_are_checked_without_showing_a_password() {
 }
 
 #[test]
-fn the_former_names_of_the_outbound_keys_still_work() {
-    let file = "[webhooks]\nallowed_networks = [\"10.1.0.0/16\"]\n[ldap]\nallowed_networks = [\"10.2.0.0/16\"]";
-    let variables = [("JANUA_WEBHOOKS__ALLOW_PRIVATE_ADDRESSES", "true")];
-    let outbound = load_text(file, &variables, &[]).unwrap().outbound;
-    assert_eq!(outbound.allowed_networks, ["10.1.0.0/16".parse().unwrap()]);
-    assert_eq!(outbound.ldap_networks, ["10.2.0.0/16".parse().unwrap()]);
-    assert!(outbound.allow_private_addresses);
-    let flags = [("--set", "outbound.allow_private_addresses", "false")];
-    assert!(!load_text("[ldap]", &variables, &flags).unwrap().outbound.allow_private_addresses);
-}
-
-#[test]
 fn the_default_public_url_follows_the_port_outside_a_cluster() {
     let url = |text: &str| load_text(text, &[], &[]).unwrap().http.public_url.as_str().to_owned();
     let listen = "[http]\nlisten = \"127.0.0.1:3100\"\n";
