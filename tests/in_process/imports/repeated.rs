@@ -75,12 +75,8 @@ impl Move {
 }
 
 /// The forms of a second factor without a secret.
-fn lost_factors() -> [Value; 3] {
-    [
-        json!({ "hasTotp": true, "totpSecret": null }),
-        json!({ "suspendFor": ["second_factor"] }),
-        json!({ "suspended": true, "suspendOnce": true, "requiredActions": ["enroll_mfa"] }),
-    ]
+fn lost_factors() -> [Value; 2] {
+    [json!({ "hasTotp": true, "totpSecret": null }), json!({ "suspendFor": ["second_factor"] })]
 }
 
 fn codes(result: &Value) -> Vec<&str> {

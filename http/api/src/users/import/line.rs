@@ -55,16 +55,8 @@ const REMOVABLE_FIELDS: [&str; 7] =
     ["avatar", "email", "firstName", "lastName", "locale", "phoneNumber", "username"];
 
 /// Fields that identify the user of an invalid line, or suspend that user.
-const SUSPENSION_FIELDS: [&str; 8] = [
-    "externalId",
-    "formerId",
-    "id",
-    "requiredActions",
-    "ssoOnly",
-    "suspendFor",
-    "suspendOnce",
-    "suspended",
-];
+const SUSPENSION_FIELDS: [&str; 7] =
+    ["externalId", "formerId", "id", "requiredActions", "ssoOnly", "suspendFor", "suspended"];
 
 impl LineFormat for ImportLine {
     fn read(fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignLine, Error> {
@@ -378,9 +370,6 @@ pub struct ImportLine {
     /// True if the former system has banned the user. No import lifts a suspension.
     #[garde(skip)]
     suspended: Option<bool>,
-    /// Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`.
-    #[garde(skip)]
-    suspend_once: Option<bool>,
     /// All protections that the user has in the former system, and may lack in Janua. Each suspends the user until you
     /// reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
     #[garde(custom(cause_names))]
@@ -404,15 +393,9 @@ pub struct ImportLine {
 impl ImportLine {
     fn protections(&self) -> Protections {
         let causes = self.suspend_for.as_deref().unwrap_or_default();
-        let must_enroll =
-            self.required_actions.iter().flatten().any(|it| *it == RequiredAction::EnrollMfa);
-        let is_suspended = self.suspended == Some(true);
-        let is_for_factor = is_suspended && self.suspend_once == Some(true) && must_enroll;
         Protections {
-            is_blocked: (is_suspended && !is_for_factor)
-                || causes.iter().any(|it| it != SECOND_FACTOR),
-            has_second_factor: is_for_factor
-                || self.has_totp == Some(true)
+            is_blocked: self.suspended == Some(true) || causes.iter().any(|it| it != SECOND_FACTOR),
+            has_second_factor: self.has_totp == Some(true)
                 || self.totp_secret.is_some()
                 || causes.iter().any(|it| it == SECOND_FACTOR),
             is_sso_only: self.sso_only == Some(true),
