@@ -326,12 +326,6 @@ def test_the_client_of_a_visitor_has_no_right_of_the_key() -> None:
             visitor.load_permissions(resource_ids=["a"]).has("content:read", "b")
 
 
-def test_the_cookies_of_version_0_2_are_deleted() -> None:
-    old = "__Host-janua-app.session.0=2.AAAA; __Host-janua-app.session.1=AAAA"
-    visitor = WebAuth(**OPTIONS).authenticate(RequestHead("GET", "/", "", {"cookie": old}))
-    assert (visitor.user, updated(old, visitor.prepare_response({}))) == (None, "")
-
-
 def test_a_late_switch_undoes_no_logout_even_with_a_refresh(monkeypatch: pytest.MonkeyPatch) -> None:
     (user, headers), auth, now = signed_in(), WebAuth(**OPTIONS), time.time
     query = f"organizationId={SERVER.organizations.create(name='Acme', owner_id=user).id}"

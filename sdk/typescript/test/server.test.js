@@ -214,10 +214,9 @@ test('a late response does not restore a replaced refresh token', async (context
   assert.deepEqual([(await open()).status, credentials()], [200, newest]);
 });
 
-test('a response with large headers omits the rights, and cookies of 0.2.0 are deleted', async () => {
+test('a response with large headers omits the rights', async () => {
   const { auth, agent, open } = await signedIn({ checkInterval: 0 });
-  agent.cookies.set('__Host-janua-app.session.0', '1.AAAA');
-  assert.match((await open()).cookies.join(), /session\.0=;.*rights=/);
+  assert.match((await open()).cookies.join(), /rights=/);
   agent.send = auth.middleware(() => Response.redirect(`${appUrl}/${'a'.repeat(3000)}`));
   assert.deepEqual((await open()).cookies, []);
 });

@@ -7,9 +7,6 @@ export const RIGHTS = 'rights';
 /** Cookies that count in one request. Each costs a decryption, even a forged one. Browsers send the newest last. */
 const MAX_COOKIES = 16;
 
-/** Cookies of version 0.2.0 that one response deletes. More could exceed a proxy's limit for headers. */
-const MAX_LEGACY_DELETIONS = 8;
-
 /** The encrypted cookies of one request, and their changes for the response. */
 export class Cookies {
   /** Headers for the response. */
@@ -39,8 +36,6 @@ export class Cookies {
       if (name?.startsWith(this.#prefix)) this.#values.set(name.slice(this.#prefix.length), value!);
     }
     for (const name of this.names('').slice(0, -MAX_COOKIES)) this.#values.delete(name);
-    const legacyNames = this.names('').filter((name) => /\.\d$/.test(name));
-    for (const name of legacyNames.slice(0, MAX_LEGACY_DELETIONS)) this.delete(name);
   }
 
   /** Returns the names that start with one of the texts. */

@@ -99,12 +99,6 @@ class Cookies:
         if name in self._received:
             self.changes[name] = Cookie(self._prefix + name, "", 0, self._is_secure)
 
-    def delete_parts_v0_2(self) -> None:
-        """Deletes the cookies of version 0.2, which were named `NAME.0`, `NAME.1` and so on."""
-        for name in self._received:
-            if "." in name:
-                self.delete(name)
-
     def _cipher(self, secret: str, salt: bytes, name: str) -> AESGCM:
         """Returns AES-256-GCM with a key from HKDF-SHA-256.
 

@@ -40,7 +40,6 @@ class SessionCookies:
 
     def __init__(self, settings: Settings, header: str) -> None:
         self._cookies = Cookies(settings, header)
-        self._cookies.delete_parts_v0_2()
         self._stored: CookieSession | None = None
 
     def read(self) -> CookieSession | None:
