@@ -19,7 +19,7 @@ test('two tabs refresh an expired session once', async (context) => {
       response.end();
     } else if (request.url.startsWith('/sdk/')) {
       response.setHeader('Content-Type', 'text/javascript');
-      response.end(await readFile(request.url.replace('/sdk/', 'dist/esm/')));
+      response.end(await readFile(request.url.replace('/sdk/', 'dist/')));
     } else {
       response.setHeader('Content-Type', 'text/html');
       response.end(page({ baseUrl, apiKey: publishableKey }, { email: newEmail(), password }));

@@ -12,7 +12,7 @@ const MAX_SIZE = 15_000;
 
 test('the compressed bundle has less than 15 KB', async () => {
   const { outputFiles } = await build({
-    entryPoints: ['dist/esm/index.js'],
+    entryPoints: ['dist/index.js'],
     bundle: true,
     minify: true,
     format: 'esm',
@@ -36,7 +36,7 @@ test('the packed package installs offline and works with import, require and Typ
 
   // Both tools report problems with a status other than 0.
   execFileSync('node_modules/.bin/publint', [join(directory, filename), '--strict']);
-  execFileSync('node_modules/.bin/attw', [join(directory, filename)]);
+  execFileSync('node_modules/.bin/attw', [join(directory, filename), '--profile', 'esm-only']);
 
   await writeFile(join(directory, 'package.json'), '{ "private": true }');
   run('npm', 'install', '--offline', '--no-audit', '--no-fund', filename);
@@ -49,6 +49,8 @@ test('the packed package installs offline and works with import, require and Typ
     run('node', '--input-type=commonjs', '-e', `const { JanuaClient } = require('@janua/sdk'); ${print}`),
     'function\n',
   );
+  // `require` fails for a module that awaits at its top level.
+  run('node', '--input-type=commonjs', '-e', "for (const it of ['server', 'express', 'testing']) require(`@janua/sdk/${it}`)");
 
   await writeFile(
     join(directory, 'types.mts'),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { JanuaClient } from '../../../sdk/typescript/dist/esm/index.js';
+import { JanuaClient } from '../../../sdk/typescript/dist/index.js';
 import { newPage, newSecret, startExample, until } from '../../../sdk/typescript/test/support/applications.js';
 import { baseUrl, password, server } from '../../../sdk/typescript/test/support/node.js';
 import * as deployment from '../deployment/index.mjs';
