@@ -79,10 +79,9 @@ async fn each_failed_node_and_the_lost_quorum_are_reported() {
     assert!(killed.elapsed() < Duration::from_secs(5));
     let lost = &status["nodes"][2];
     assert_eq!(lost["diskBytes"], Value::Null);
-    assert!(
-        lost["lastSeenAt"].is_string() && lost["programVersion"] == env!("CARGO_PKG_VERSION"),
-        "{lost}"
-    );
+    // A node's record has only the three numbers.
+    let version = env!("CARGO_PKG_VERSION").trim_end_matches("-dev");
+    assert!(lost["lastSeenAt"].is_string() && lost["programVersion"] == version, "{lost}");
     status_when(first, "its shard has another leader", |status| has_election(status, "failure", 3))
         .await;
     let printed = print_status().await;

@@ -22,6 +22,7 @@ mod openapi;
 mod readme;
 mod records;
 mod reference;
+mod release;
 mod settings;
 mod tenants;
 mod urls;

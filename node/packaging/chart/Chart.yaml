@@ -1,5 +1,5 @@
 apiVersion: v2
 name: janua
 description: A replicated identity server
-version: 0.4.0
-appVersion: 0.4.0
+version: 0.5.0-dev
+appVersion: 0.5.0-dev

@@ -40,7 +40,7 @@ check_debian() {
   on debian systemctl start janua
 
   step "with an invalid file, a reload and an upgrade leave the node running"
-  "$packaging/debian/build" "$program" --output "$work/srv/upgrade.deb" --deb-revision 2 --fast
+  REVISION=2 "$packaging/debian/build" "$program" --output "$work/srv/upgrade.deb" --fast
   pid=$(service_property debian MainPID)
   echo 'unknown = 1' | append debian "$file"
   not on debian systemctl reload janua

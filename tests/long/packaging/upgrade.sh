@@ -6,7 +6,7 @@ build_next_package() {
   next=$(tests/long/next-program)
   strip -o "$work/next-janua" "$next"
   # Both programs have the same version number.
-  "$packaging/debian/build" "$work/next-janua" --output "$work/srv/janua_NEW.deb" --deb-revision 2 --fast
+  REVISION=2 "$packaging/debian/build" "$work/next-janua" --output "$work/srv/janua_NEW.deb" --fast
 }
 
 agreed_version() { on upgrade janua cluster status --json | jq .agreedVersion; }

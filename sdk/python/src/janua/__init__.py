@@ -26,7 +26,7 @@ from .events import JanuaEvent
 from .permissions import LoadedPermissions
 from .webhooks import verify_hook, verify_webhook
 
-__version__ = "0.4.0"
+__version__ = "0.5.0.dev0"
 
 __all__ = [
     "APIConnectionError",
