@@ -11,7 +11,7 @@ fn pass(file: &str) {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
-fn the_sources_are_typed_translated_and_small() {
+fn the_sources_are_formatted_translated_and_small() {
     pass("sources.test.mjs");
 }
 

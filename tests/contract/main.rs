@@ -16,6 +16,7 @@ mod generated_pages;
 mod layers;
 mod layout;
 mod links;
+mod lint;
 mod long_runs;
 mod members;
 mod openapi;

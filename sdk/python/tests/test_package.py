@@ -38,9 +38,3 @@ def test_the_wheel_builds_offline_and_installs(tmp_path: Path) -> None:
     python = environment / "bin" / "python"
     run(sys.executable, "-m", "pip", "--python", python, "install", wheel, offline=WHEELS.exists())
     run(python, "-c", PROGRAM)
-
-
-def test_the_code_passes_its_checks() -> None:
-    run(sys.executable, "-m", "ruff", "check")
-    run(sys.executable, "-m", "ruff", "format", "--check")
-    run(sys.executable, "-m", "mypy")

@@ -50,7 +50,12 @@ test('the packed package installs offline and works with import, require and Typ
     'function\n',
   );
   // `require` fails for a module that awaits at its top level.
-  run('node', '--input-type=commonjs', '-e', "for (const it of ['server', 'express', 'testing']) require(`@janua/sdk/${it}`)");
+  run(
+    'node',
+    '--input-type=commonjs',
+    '-e',
+    "for (const it of ['server', 'express', 'testing']) require(`@janua/sdk/${it}`)",
+  );
 
   await writeFile(
     join(directory, 'types.mts'),

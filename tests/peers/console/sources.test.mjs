@@ -20,8 +20,6 @@ function run(tool, ...flags) {
   assert.equal(status, 0, stdout + stderr);
 }
 
-test('the types agree with those of the SDK', () => run('tsc'));
-
 test('the scripts are formatted', () =>
   run('prettier', '--check', join(ASSETS, '**/*.js'), join(ASSETS, '../documentation/*.js'), `!${join(ASSETS, 'vendor')}/**`));
 
