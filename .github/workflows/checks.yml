@@ -1,4 +1,4 @@
-# Runs .ci/run: format, workflows, clippy, dependencies and all tests.
+# Runs .ci/run: format, workflows, linters, breaking changes, dependencies and all tests.
 name: Checks
 
 on:

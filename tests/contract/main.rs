@@ -4,6 +4,7 @@ mod access;
 mod admission;
 mod asvs;
 mod bodies;
+mod breaks;
 mod ci;
 mod command_line;
 mod configuration_examples;
