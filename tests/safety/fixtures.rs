@@ -1,5 +1,5 @@
 //! The data directories and backups of all releases, in `tests/fixtures`. Every later program must
-//! open them, and accept the credentials in them. It must refuse those of 0.3.0, and import their export.
+//! open them, and accept the credentials in them. It migrates those of 0.2.0 and 0.3.0, and refuses those of 0.1.0.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,9 +24,10 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-/// The last version whose data no later program opens.
-const OBSOLETE: &str = "0.3.0";
-const REFUSAL: &str = "is from Janua 0.3.0 or earlier";
+/// The version whose data moves by export and import.
+const OBSOLETE: &str = "0.1.0";
+/// The versions whose data is migrated.
+const MIGRATED: [&str; 2] = ["0.2.0", "0.3.0"];
 /// The page that each refusal names.
 const PAGE: &str = "docs/operations/older-data.md";
 
@@ -76,7 +77,11 @@ struct Customer {
 #[ignore = "needs `tests/run all`"]
 async fn the_data_directories_of_every_release_open() {
     for fixture in Fixture::all() {
-        fixture.expect_content(&start(fixture.unpack_cluster()).await).await;
+        let setups = fixture.unpack_cluster();
+        if fixture.needs_migration() {
+            migrate(&setups).run().await.expect_success();
+        }
+        fixture.expect_content(&start(setups).await).await;
     }
 }
 
@@ -85,7 +90,12 @@ async fn the_data_directories_of_every_release_open() {
 async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
     for fixture in Fixture::all() {
         let setups = fixture.unpack_cluster();
-        for setup in &setups {
+        let mut with_data = &setups[..];
+        if fixture.needs_migration() {
+            migrate(&setups).run().await.expect_success();
+            with_data = &setups[..1];
+        }
+        for setup in with_data {
             fs::remove_dir_all(setup.data_dir().join("state")).unwrap();
         }
         fixture.expect_content(&start(setups).await).await;
@@ -95,7 +105,7 @@ async fn the_snapshot_and_log_of_every_release_rebuild_its_database() {
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
 async fn the_backup_of_every_release_can_be_restored() {
-    for fixture in Fixture::all() {
+    for fixture in Fixture::all().into_iter().filter(|fixture| !fixture.needs_migration()) {
         let setup = fixture.prepare();
         let restore = fixture.backup().restore(&setup.data_dir());
         let restore = restore.with("JANUA_STORAGE__KEY_SECRET", &fixture.wrapping_key);
@@ -115,7 +125,11 @@ async fn the_backup_of_every_release_can_be_restored() {
 #[ignore = "needs `tests/run all`"]
 async fn the_tenant_backup_of_every_release_can_be_restored() {
     for fixture in Fixture::all() {
-        let nodes = start(fixture.unpack_cluster()).await;
+        let setups = fixture.unpack_cluster();
+        if fixture.needs_migration() {
+            migrate(&setups).run().await.expect_success();
+        }
+        let nodes = start(setups).await;
         // Only the restore brings this client back.
         let client = format!("/clients/{}", fixture.customers[0].client);
         nodes[0].manage(Method::DELETE, &client, Value::Null).await.expect_ok(200);
@@ -127,62 +141,141 @@ async fn the_tenant_backup_of_every_release_can_be_restored() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn the_data_directory_of_0_3_0_is_refused_untouched() {
-    let fixture = Fixture::read(fixtures().join(OBSOLETE));
-    let setup = fixture.unpack("node-1");
-    // Without the lock file, the comparison also detects a command that locks the directory.
-    fs::remove_file(setup.data_dir().join("lock")).ok();
-    let before = contents(setup.directory.path());
-    for words in [
-        "serve",
-        "serve --dev",
-        "init id.example.com",
-        "cluster init",
-        "cluster recover --yes",
-        "cluster status",
-        "operator-token reset",
-        "backup copy",
-        "users export",
+async fn an_old_directory_stays_untouched_until_its_whole_cluster_is_migrated() {
+    let fixture = Fixture::named("0.3.0");
+    let setups = fixture.unpack_cluster();
+    let other_cluster = Fixture::named("0.2.0").unpack("node-3");
+    let before = setups.iter().map(|setup| contents(setup.directory.path())).collect::<Vec<_>>();
+    let [first, second, third] = [0, 1, 2].map(|index| setups[index].data_dir());
+    let missing = setups[0].directory.path().join("missing");
+    for (directories, refusal) in [
+        (vec![&first], "these nodes are missing: 2, 3"),
+        (vec![&first, &third], "these nodes are missing: 2."),
+        (vec![&first, &second, &other_cluster.data_dir()], "are of different clusters"),
+        (vec![&first, &second, &third, &missing], "is no data directory of Janua 0.3.0"),
     ] {
-        let command = Janua::command(words.split(' ')).within(setup.directory.path());
-        let command = if words.starts_with("init") {
-            command.and("--set").and(format!("node.data_dir={}", setup.data_dir().display()))
-        } else {
-            command.and("--data-dir").and(setup.data_dir())
-        };
-        let command = command
-            .with("JANUA_HTTP__LISTEN", "127.0.0.1:0")
-            .with("JANUA_CLUSTER__LISTEN", "127.0.0.1:0")
-            .with("JANUA_STORAGE__KEY_SECRET", &fixture.wrapping_key);
-        command.run().await.expect_failure(1, REFUSAL).expect_failure(1, PAGE);
-        assert!(contents(setup.directory.path()) == before, "`{words}` has changed a file");
+        let command = directories.into_iter().fold(Janua::command(["migrate"]), Janua::and);
+        command.run().await.expect_failure(1, refusal);
+    }
+    for (words, refusal) in [
+        ("serve", "run `janua migrate DIR…` with the directory of each"),
+        ("serve --dev", "needs `janua migrate` first"),
+        ("init id.example.com", "needs `janua migrate` first"),
+        ("cluster init", "needs `janua migrate` first"),
+        ("cluster recover --yes", "needs `janua migrate` first"),
+        ("cluster status", "needs `janua migrate` first"),
+        ("operator-token reset", "needs `janua migrate` first"),
+        ("backup copy", "needs `janua migrate` first"),
+        ("users export", "needs `janua migrate` first"),
+    ] {
+        let command = on_directory(words, &setups[0]);
+        let command = command.with("JANUA_STORAGE__KEY_SECRET", &fixture.wrapping_key);
+        command.run().await.expect_failure(1, refusal).expect_failure(1, PAGE);
+    }
+    let after = setups.iter().map(|setup| contents(setup.directory.path()));
+    assert!(after.eq(before), "a file has changed");
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn a_migration_keeps_the_old_files_and_takes_each_shard_from_the_replica_that_has_it() {
+    let fixture = Fixture::named("0.3.0");
+    let mut setups = fixture.unpack_cluster();
+    // The directory that receives the data has lost its own records.
+    setups.rotate_left(1);
+    fs::remove_dir_all(setups[0].data_dir().join("state")).unwrap();
+    fs::create_dir(setups[0].data_dir().join("state")).unwrap();
+    let logs = |subdirectories: [&str; 3]| {
+        let log =
+            |(setup, name): (&Setup, &str)| contents(&setup.data_dir().join(name).join("log"));
+        Vec::from_iter(setups.iter().zip(subdirectories).flat_map(|one| log(one).into_values()))
+    };
+    let before = logs([""; 3]);
+    migrate(&setups).run().await.expect_success();
+    assert!(logs(["before-migration", "before-rejoin", "before-rejoin"]) == before);
+    migrate(&setups).run().await.expect_failure(1, "is migrated already");
+    fixture.expect_content(&start(setups).await).await;
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn a_migration_waits_for_the_old_program_if_no_database_has_applied_the_log() {
+    let setups = Fixture::named("0.3.0").unpack_cluster();
+    for setup in &setups {
+        fs::remove_dir_all(setup.data_dir().join("state")).unwrap();
+    }
+    let refused = migrate(&setups).run().await.expect_failure(1, "Nothing was changed");
+    for setup in &setups {
+        let command = format!("/janua serve --data-dir {}\n", setup.data_dir().display());
+        assert!(refused.stderr.contains(&command), "{}", refused.stderr);
     }
 }
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn the_backups_of_0_3_0_are_refused_before_anything_is_written() {
-    let fixture = Fixture::read(fixtures().join(OBSOLETE));
-    let before = contents(&fixture.directory);
+async fn an_interrupted_migration_can_run_again() {
+    let fixture = Fixture::named("0.2.0");
+    let setups = fixture.unpack_cluster();
+    let first = setups[0].data_dir();
+    let mut killed = migrate(&setups).start(setups[0].directory.path());
+    killed.log.wait_for("reading").await;
+    killed.kill_9();
+    // These obstacles end one run before it moves the files of the last node, and the next one among its own files.
+    let obstacles =
+        [setups[2].data_dir().join("before-rejoin"), first.join("migration-report.txt")];
+    fs::write(&obstacles[0], "").unwrap();
+    fs::create_dir(&obstacles[1]).unwrap();
+    migrate(&setups).run().await.expect_failure(1, "before-rejoin");
+    fs::remove_file(&obstacles[0]).unwrap();
+    migrate(&setups).run().await.expect_failure(1, "Is a directory");
+    assert!(!first.join("format").exists());
+    fs::remove_dir(&obstacles[1]).unwrap();
+    // The start of the node finishes the exchange.
+    fixture.expect_content(&start(setups).await).await;
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn an_old_backup_of_a_cluster_is_refused_with_the_commands_of_the_old_program() {
     let node = Node::start().await;
     let target = node.directory().join("restored");
-    for backup in [fixture.backup(), fixture.tenant_backup()] {
+    for backup in MIGRATED.map(|version| Fixture::named(version).backup()) {
         for command in [
             backup.restore(&target),
             backup.restore(&target).and("--check"),
             backup.restore_tenant(&node, "default").and("--replace"),
         ] {
-            command.run().await.expect_failure(1, REFUSAL).expect_failure(1, PAGE);
+            let refused = command.run().await.expect_failure(1, PAGE);
+            assert!(refused.stderr.contains("\n  ~/janua-0.3.0/target/release/janua restore "));
+            assert!(refused.stderr.contains(backup.file.to_str().unwrap()), "{}", refused.stderr);
             assert!(!target.exists());
         }
     }
-    assert!(contents(&fixture.directory) == before, "a backup has changed");
 }
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn the_export_of_0_3_0_is_imported_by_the_commands_of_the_page() {
-    let fixture = Fixture::read(fixtures().join(OBSOLETE));
+async fn the_data_of_0_1_0_is_refused_untouched() {
+    const REFUSAL: &str = "is from Janua 0.1.0, whose data moves by export and import";
+    let setup = Node::prepare();
+    unpack(&fixtures().join(OBSOLETE).join("data.tar.gz"), &setup);
+    let before = contents(setup.directory.path());
+    let file = fixtures().join(OBSOLETE).join("backup");
+    let backup = Backup { file, key: Fixture::named("0.2.0").recovery_key };
+    for command in [
+        on_directory("serve", &setup),
+        migrate(std::slice::from_ref(&setup)),
+        backup.restore(&setup.directory.path().join("restored")),
+    ] {
+        command.run().await.expect_failure(1, REFUSAL).expect_failure(1, PAGE);
+        assert!(contents(setup.directory.path()) == before, "a file has changed");
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs `tests/run all`"]
+async fn an_old_export_is_imported_by_the_commands_of_the_page() {
+    let fixture = Fixture::named("0.3.0");
     let page = fs::read_to_string(workspace().join(PAGE)).unwrap();
     let export = fixture.directory.join("export");
     let node = Node::start().await;
@@ -213,8 +306,31 @@ async fn the_export_of_0_3_0_is_imported_by_the_commands_of_the_page() {
     }
 }
 
-fn fixtures() -> PathBuf {
+pub fn fixtures() -> PathBuf {
     workspace().join("tests/fixtures")
+}
+
+/// Unpacks an archive into the directory of a node.
+pub fn unpack(archive: &Path, setup: &Setup) {
+    let mut tar = Command::new("tar");
+    tar.arg("-xzmf").arg(archive).current_dir(&setup.directory);
+    assert!(tar.status().expect("tar runs").success());
+}
+
+/// Prepares `janua migrate` for the directories of these nodes.
+fn migrate(setups: &[Setup]) -> Janua {
+    setups.iter().map(Setup::data_dir).fold(Janua::command(["migrate"]), Janua::and)
+}
+
+/// Prepares a command for the data directory of a stopped node.
+fn on_directory(words: &str, setup: &Setup) -> Janua {
+    let command = Janua::command(words.split(' ')).within(setup.directory.path());
+    let command = if words.starts_with("init") {
+        command.and("--set").and(format!("node.data_dir={}", setup.data_dir().display()))
+    } else {
+        command.and("--data-dir").and(setup.data_dir())
+    };
+    command.with("JANUA_HTTP__LISTEN", "127.0.0.1:0").with("JANUA_CLUSTER__LISTEN", "127.0.0.1:0")
 }
 
 /// Starts all nodes at once, because none is ready without a quorum.
@@ -223,7 +339,7 @@ async fn start(setups: Vec<Setup>) -> Vec<Node> {
 }
 
 /// Returns all paths below a directory, with the content of each file.
-fn contents(directory: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
+pub fn contents(directory: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     let mut found = BTreeMap::new();
     for entry in fs::read_dir(directory).expect("a directory").flatten() {
         if entry.path().is_dir() {
@@ -258,6 +374,14 @@ impl Fixture {
         Self { _temporary: Some(temporary), ..fixture }
     }
 
+    fn named(version: &str) -> Self {
+        Self::read(fixtures().join(version))
+    }
+
+    fn needs_migration(&self) -> bool {
+        MIGRATED.iter().any(|version| self.directory.ends_with(version))
+    }
+
     fn read(directory: PathBuf) -> Self {
         let secrets = fs::read(directory.join("test-secrets.json")).expect("a file");
         Self { directory, ..serde_json::from_slice(&secrets).expect("all secrets") }
@@ -283,10 +407,7 @@ impl Fixture {
     /// Prepares a node with a copy of a data directory.
     fn unpack(&self, name: &str) -> Setup {
         let setup = self.prepare();
-        let mut tar = Command::new("tar");
-        let archive = self.directory.join(format!("{name}.tar.gz"));
-        tar.arg("-xzmf").arg(archive).current_dir(&setup.directory);
-        assert!(tar.status().expect("tar runs").success());
+        unpack(&self.directory.join(format!("{name}.tar.gz")), &setup);
         setup
     }
 

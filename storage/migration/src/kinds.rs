@@ -36,7 +36,18 @@ pub fn treatment(kind: u16) -> Option<Treatment> {
         54 | 56 | 57 | 65 | 68 | 69 | 72 | 74 | 80..=88 | 90..=94 | 100 | 101 | 103..=107 => Copied,
         110 | 111 | 113 | 118 | 120 | 130..=136 | 138 | 142 | 147 | 150 | 152..=154 => Copied,
         160..=164 | 168 | 170..=172 | 175..=177 | 179 | 181 | 187..=190 | 192..=198 => Copied,
-        201 | 203..=205 | 207..=211 | 213..=227 | 231..=239 | 241 | 242 | 246 | 248 | 249 => Copied,
+        201
+        | 203..=205
+        | 207..=211
+        | 213..=227
+        | 231
+        | 232
+        | 234..=239
+        | 241
+        | 242
+        | 246
+        | 248
+        | 249 => Copied,
         251 | 252 | 254 | 270 | 271 | 283 | 289 | 290 | 292 | 293 | 300..=302 | 305 | 310 => Copied,
         315 | 325 | 400 | 402 | 420..=422 | 500..=503 => Copied,
 
@@ -69,6 +80,7 @@ pub fn treatment(kind: u16) -> Option<Treatment> {
         206 => Converted(recode::<applications::Grant>),
         212 => Converted(recode::<applications::Family>),
         229 => Converted(organizations::tenant_rules),
+        233 => Converted(cluster::own_texts),
         287 => Converted(recode::<organizations::CustomRoleOrigin>),
         288 => Converted(recode::<organizations::OrganizationOrigin>),
         401 => Converted(recode::<accounts::LdapEntry>),

@@ -43,11 +43,12 @@ async fn a_limit_below_the_oldest_version_is_refused() {
 }
 
 #[tokio::test]
-async fn a_directory_of_an_older_version_is_refused_untouched() {
+async fn an_older_directory_that_cannot_be_migrated_is_refused_untouched() {
     let directory = tempfile::tempdir().unwrap();
     let format = format!("janua data version {}\nshards 16\n", OLDEST - 1);
     fs::write(directory.path().join("format"), format).unwrap();
+    fs::write(directory.path().join("lock"), "").unwrap();
     let Err(refusal) = builder(directory.path()).start().await else { panic!("it starts") };
     assert!(refusal.to_string().contains(OLDER_DATA_HELP), "{refusal}");
-    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
+    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 2);
 }

@@ -1,4 +1,4 @@
-//! Hosts, certificates, the history of backups, and the metadata of a tree.
+//! Hosts, certificates and texts of tenants, the history of backups, and the metadata of a tree.
 
 use std::ops::Range;
 
@@ -11,8 +11,8 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::stopped_database::{LogId, Membership};
 use janua_state::cluster::backups::{Backup, BackupHistory};
 use janua_state::cluster::certificates::OpenOrder;
-use janua_state::frame::record::Record;
-use janua_state::identity::tenants::PublicAddress;
+use janua_state::frame::record::{self, Record};
+use janua_state::identity::tenants::{OwnTexts, PublicAddress};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::tagged;
@@ -89,4 +89,22 @@ pub fn backup_history(value: &[u8]) -> Result<Vec<u8>, StorageError> {
     }
     let scheduled = scheduled.into_iter().map(|time| BackupStamp { number: 0, time }).collect();
     BackupHistory { backups, last_complete, scheduled, highest: BackupStamp::default() }.encode()
+}
+
+/// Removes the texts that no page shows any longer, and renames one. With an unknown key, the tenant could not save
+/// its texts again.
+pub fn own_texts(value: &[u8]) -> Result<Vec<u8>, StorageError> {
+    const REMOVED: [&str; 5] = [
+        "audit.mapping_changed",
+        "setup.roles_cleared",
+        "setup.roles_default",
+        "setup.roles_off",
+        "setup.roles_unconnected",
+    ];
+    let OwnTexts(mut texts) = record::decode(value)?;
+    texts.retain(|key, _| !REMOVED.contains(&key.as_str()));
+    if let Some(text) = texts.remove("console.trial_lead") {
+        texts.insert("console.dev_server_lead".into(), text);
+    }
+    OwnTexts(texts).encode()
 }
