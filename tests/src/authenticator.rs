@@ -104,6 +104,26 @@ impl Authenticator {
         Self { passkey: None, aaguid: aaguid.to_be_bytes() }
     }
 
+    /// Returns the passkey with its private key, for a fixture.
+    pub fn save(&self) -> Value {
+        let passkey = self.passkey.as_ref().expect("a passkey");
+        let key = passkey.key.to_pkcs8v1().expect("a document");
+        json!({ "key": key.as_ref(), "userHandle": passkey.user_handle, "signatures": passkey.signatures })
+    }
+
+    /// Creates an authenticator from the result of [`Self::save`].
+    pub fn load(saved: &Value) -> Self {
+        let key: Vec<u8> = serde_json::from_value(saved["key"].clone()).expect("bytes");
+        let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &key).expect("a key");
+        let passkey = Passkey {
+            id: sha256(key.public_key().as_ref())[..16].into(),
+            key: Arc::new(key),
+            user_handle: saved["userHandle"].clone(),
+            signatures: serde_json::from_value(saved["signatures"].clone()).expect("a number"),
+        };
+        Self { passkey: Some(passkey), ..Self::default() }
+    }
+
     /// Creates a passkey with the attestation `none`. `id` replaces its id in the response.
     fn create(
         &mut self,
