@@ -319,3 +319,26 @@ async fn a_first_synchronization_meets_no_budget() {
         directory.send(Method::POST, "/Users", user).await.expect_http(201);
     }
 }
+
+#[tokio::test]
+async fn each_visitor_of_an_application_has_a_budget_of_events() {
+    let node = start("2/day").await;
+    let acme = node.register("owner").await.session.creates_organization("Acme").await;
+    let path = format!("/organizations/{acme}/events");
+    let body = json!({ "events": [{ "type": "report.viewed" }] });
+    for number in 0..11 {
+        let email = format!("viewer{number}@example.com");
+        let user = json!({ "email": email, "password": PASSWORD });
+        let id = node.manage(Method::POST, "/users", user).await.expect_ok(201).text_of("id");
+        let member = json!({ "userId": id, "role": "viewer" });
+        let members = format!("/organizations/{acme}/members");
+        node.manage(Method::POST, &members, member).await.expect_ok(201);
+        let token = node.api.login(&email, PASSWORD).await.text_of("session.accessToken");
+        let request = || {
+            let request = node.api.request(Method::POST, &path).bearer_auth(&token).json(&body);
+            request.header("X-Janua-Application-Key", node.keys().secret)
+        };
+        assert_eq!(exhaust("account_changes", async |_| answer(request()).await).await, 2);
+    }
+    answer(node.server(Method::POST, &path).json(&body)).await.expect_ok(201);
+}

@@ -2,7 +2,7 @@
 //!
 //! A budget refuses changes when it is used up, and logins when it is used twice. It never refuses a logout or a removal.
 //! The backend has budgets only while space is short: for changes that of a user, and in the state `full` for logins that of
-//! a network.
+//! a network. The events that an application records for a visitor count in a separate budget of that user.
 //!
 //! Decision: the counters are only in the memory of the leader, so counting writes nothing to the log. The
 //! price is that a restart or a new leader refills the budgets.
@@ -17,9 +17,10 @@ use janua_base::space::SpaceState;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SharedClock;
 use janua_services::counters::Counters;
+use janua_state::features::audit::RecordEvents;
 use janua_state::frame::administrator::Role;
 use janua_state::frame::authorization::{Authorization, Principal};
-use janua_state::frame::command::{Class, Rejection};
+use janua_state::frame::command::{Class, Command, Rejection};
 use janua_state::frame::level::{Bucket, Level};
 use janua_state::frame::view::View;
 use janua_state::space::TenantStorage;
@@ -55,14 +56,23 @@ pub(crate) struct Key {
     /// `None` for the counter of all parties with the parent.
     party: Option<Party>,
     parent: Option<Party>,
-    /// True for a separate budget of logins.
-    is_login: bool,
+    purpose: Purpose,
+}
+
+/// The commands that count in a budget.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Purpose {
+    /// All that have no separate budget.
+    General,
+    Logins,
+    /// The events that an application records for a visitor.
+    Events,
 }
 
 impl Key {
     /// The key that counts the warnings about a tenant.
     fn of_tenant(tenant: TenantNumber) -> Self {
-        Self { tenant, party: None, parent: None, is_login: false }
+        Self { tenant, party: None, parent: None, purpose: Purpose::General }
     }
 }
 
@@ -95,6 +105,26 @@ pub(crate) struct Charge {
 impl Budgets {
     pub fn new(changes: Rate, clock: SharedClock) -> Arc<Self> {
         Arc::new(Self { changes, clock, counters: Counters::new("budgets") })
+    }
+
+    /// The budget of a user, and the one that the user shares with all others of the same parent.
+    fn of_user(&self, Payer { tenant, party, parent, .. }: Payer, purpose: Purpose) -> Vec<Budget> {
+        let kib = match purpose {
+            Purpose::General | Purpose::Events => self.changes.times(CHANGE_KIB),
+            Purpose::Logins => {
+                Rate::new(self.changes.count().max(MIN_USER_LOGINS_KIB), self.changes.per())
+            }
+        };
+        let restriction = parent.filter(|parent| matches!(parent, Party::Organization(_)));
+        let own = Key { tenant, party: Some(party), parent: restriction, purpose };
+        let shared = Key { tenant, party: None, parent, purpose };
+        let of_parent = parent.map(|_| Budget::new(shared, kib.times(USERS_PER_PARENT), true));
+        [Budget::new(own, kib, true)].into_iter().chain(of_parent).collect()
+    }
+
+    /// True if the payers of a tenant have budgets. The users of the cluster itself are the administrators.
+    fn apply_to(&self, tenant: TenantNumber) -> bool {
+        self.changes.count() > 0 && tenant != TenantNumber::CLUSTER
     }
 }
 
@@ -150,8 +180,7 @@ impl LocalNode {
     fn budgets_of(&self, payer: Payer, class: Class) -> Vec<Budget> {
         let Payer { tenant, party, parent, .. } = payer;
         let changes = self.budgets.changes;
-        // The users of the cluster itself are the administrators.
-        if changes.count() == 0 || tenant == TenantNumber::CLUSTER {
+        if !self.budgets.apply_to(tenant) {
             return Vec::new();
         }
         let own = Key { party: Some(party), ..Key::of_tenant(tenant) };
@@ -163,23 +192,15 @@ impl LocalNode {
             Party::Backend => match (class, self.space_of(tenant)) {
                 (Class::Change, SpaceState::Low) => vec![Budget::new(own, of_user, true)],
                 (Class::Login, SpaceState::Full) => {
-                    vec![Budget::new(Key { is_login: true, ..own }, of_network, false)]
+                    vec![Budget::new(Key { purpose: Purpose::Logins, ..own }, of_network, false)]
                 }
                 _ => Vec::new(),
             },
             Party::Network(_) => {
                 vec![Budget::new(Key { parent, ..own }, of_network, false)]
             }
-            Party::User(_) => {
-                let restriction = parent.filter(|parent| matches!(parent, Party::Organization(_)));
-                let is_login = class == Class::Login;
-                let of_logins = Rate::new(changes.count().max(MIN_USER_LOGINS_KIB), changes.per());
-                let kib = if is_login { of_logins } else { of_user };
-                let of_parent =
-                    Budget::new(Key { is_login, ..shared }, kib.times(USERS_PER_PARENT), true);
-                let own = Budget::new(Key { parent: restriction, is_login, ..own }, kib, true);
-                [own].into_iter().chain(parent.map(|_| of_parent)).collect()
-            }
+            Party::User(_) if class == Class::Login => self.budgets.of_user(payer, Purpose::Logins),
+            Party::User(_) => self.budgets.of_user(payer, Purpose::General),
             Party::Organization(id) => {
                 let records = self.shards.of(tenant).follow().ok();
                 let storage =
@@ -190,6 +211,31 @@ impl LocalNode {
                 vec![Budget::new(key, Rate::new(kib, Duration::from_secs(24 * 3600)), false)]
             }
         }
+    }
+
+    /// Prepares the charge for a command with this name.
+    ///
+    /// Invariant: a visitor pays for the events that an application records in their session, although the application
+    /// sends them. Otherwise a `viewer` could fill the tenant's quota by repeating one request.
+    ///
+    /// Decision: each such request counts as a change, in a separate budget. A busy day in the application then does not
+    /// keep the user from changing their password.
+    pub(crate) fn charge_command(
+        &self,
+        name: &str,
+        payer: Payer,
+        principal: Principal,
+        class: Class,
+    ) -> Option<Charge> {
+        if name != RecordEvents::NAME || !matches!(payer.party, Party::User(_)) {
+            return self.charge(payer, principal, class);
+        }
+        self.budgets.apply_to(payer.tenant).then(|| Charge {
+            all: self.budgets.clone(),
+            budgets: self.budgets.of_user(payer, Purpose::Events),
+            class: Class::Change,
+            estimate: 0,
+        })
     }
 
     /// Prepares the charge for a command of a payer. A server pays as the backend, also in an organization.

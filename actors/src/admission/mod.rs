@@ -160,7 +160,11 @@ impl Mailbox {
         let class = command.class;
         let principal = proposal.authorization.principal;
         let is_free = ticket.billing == Billing::Free;
-        let mut charge = if is_free { None } else { node.charge(ticket.payer, principal, class) };
+        let mut charge = if is_free {
+            None
+        } else {
+            node.charge_command(command.name, ticket.payer, principal, class)
+        };
         let mut needs_effect = ticket.needs_effect;
         if let Some(charge) = charge
             .as_ref()

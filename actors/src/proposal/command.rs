@@ -23,6 +23,8 @@ pub(super) struct Request {
     pub(super) permit: Option<Permit>,
     pub(super) on_any_leader: bool,
     pub(super) sender: Option<UserId>,
+    /// The session that pays, although a server sends the command.
+    pub(super) visitor: Option<(UserId, SessionId)>,
     pub(super) billing: Billing,
     pub(super) proof_of_work: Option<SolvedChallenge>,
     /// The authorization, if the context does not contain it.
@@ -39,6 +41,7 @@ impl<R: Reply> PreparedCommand<R> {
             permit: None,
             on_any_leader: false,
             sender: None,
+            visitor: None,
             billing: Billing::Limited,
             proof_of_work: None,
             authorization: None,
@@ -68,6 +71,12 @@ impl<R: Reply> PreparedCommand<R> {
     pub fn sent_by(mut self, user: UserId) -> Self {
         self.0.sender = Some(user);
         self.without_budget()
+    }
+
+    /// Gives a command of an application the payer of the session that has caused it.
+    pub fn caused_by(mut self, user: UserId, session: SessionId) -> Self {
+        self.0.visitor = Some((user, session));
+        self
     }
 
     /// Marks the use of a token or a code whose issue has counted in a budget. Only rate limits apply to it.

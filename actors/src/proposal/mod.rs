@@ -246,9 +246,12 @@ impl TenantRef {
             }
             let billing = prepared.billing;
             let authorization = &proposal.authorization;
-            let payer = match prepared.sender {
-                Some(user) => Payer::of_user(self.0.number, user),
-                None => self.payer_of_request(context, authorization),
+            let payer = match (prepared.sender, prepared.visitor) {
+                (Some(user), _) => Payer::of_user(self.0.number, user),
+                (None, Some((user, session))) => {
+                    node.payer_of_command(self.0.number, &Principal::User { user, session }.into())
+                }
+                (None, None) => self.payer_of_request(context, authorization),
             };
             // A client could not repeat the request: a provider accepts its code only once.
             let waits_if_full =

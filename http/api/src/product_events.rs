@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use garde::Validate;
+use janua_actors::request::payer::pass_to_backend;
 use janua_actors::tokens::organization_of;
 use janua_base::ids::{EventId, OrganizationId};
 use janua_http::app::Listener;
@@ -156,6 +157,10 @@ async fn record(
         // One visitor must not use up the limit of the others.
         let is_restricted = caller.active.restriction.is_some();
         payer = Key::User { tenant: tenant.number().0, user: caller.user(), is_restricted };
+        if call.caller.lacks_visitor_address {
+            // All visitors would otherwise share the budget of the application's IP address.
+            pass_to_backend();
+        }
         let named = match call.listener {
             Listener::Embedded => Some(organization),
             _ => access_token(&call.headers).and_then(organization_of),

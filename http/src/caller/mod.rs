@@ -63,7 +63,7 @@ pub struct Caller {
     /// The application that sends the request for a visitor. It may record events of that visitor's session.
     pub application: Option<Principal>,
     /// True if the backend sends the request with its application key, and states no address for the visitor.
-    pub(crate) lacks_visitor_address: bool,
+    pub lacks_visitor_address: bool,
 }
 
 /// Reason why the default tenant cannot serve a request.

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use axum::Extension;
 use axum::extract::ConnectInfo;
 use janua::Builder;
-use janua::api::{Method, NewRole, OrganizationChanges, RoleChanges, Value, json};
+use janua::api::{Method, NewEvent, NewRole, OrganizationChanges, RoleChanges, Value, json};
 
 use super::product::{ORIGIN, Product, outcome, router, send};
 use super::{Application, CLIENT};
@@ -288,4 +288,31 @@ async fn an_outage_is_a_503_and_signs_nobody_out() {
         );
     }
     assert_eq!(outcome(&product.send(Method::GET, "/", &[]).await), "anonymous");
+}
+
+#[tokio::test]
+async fn a_visitor_pays_for_recorded_events_from_a_separate_budget() {
+    let product = Product::with(|it: Builder| it.set("limits.account_changes", "3/day")).await;
+    let [ada, bob] = [product.user("ada").await, product.user("bob").await];
+    let acme = product.organization("Acme", &ada, "viewer").await;
+    product.backend.members(&acme).add(&bob.id, "viewer").await.unwrap();
+    let event = || NewEvent::of_type("report.viewed");
+    let record = async |token: &str| {
+        let sessions = product.janua.sessions();
+        sessions.check_token(token, CLIENT).await.unwrap().record_event(event()).await
+    };
+    for user in [&ada, &bob] {
+        user.client().organizations().switch(&acme).await.unwrap();
+    }
+    for _ in 0..3 {
+        record(&ada.access_token).await.unwrap();
+    }
+    assert_eq!(record(&ada.access_token).await.unwrap_err().code(), "rate_limit_exceeded");
+
+    record(&bob.access_token).await.unwrap();
+    let rename = ada.client().call(Method::PUT, "/users/me").json(&json!({ "firstName": "Ada" }));
+    rename.send::<Value>().await.unwrap();
+    for _ in 0..4 {
+        product.backend.record_events(&acme, &[event()]).await.unwrap();
+    }
 }

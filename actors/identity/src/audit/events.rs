@@ -2,6 +2,7 @@
 
 use janua_actors::error::RequestError;
 use janua_actors::events::stream::StreamRequest;
+use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
 use janua_actors::tenant::LimitKey;
 use janua_base::ids::EventId;
@@ -30,7 +31,11 @@ impl Audit<'_> {
         } else {
             None
         };
-        Ok(self.tenant.propose(context, command).await?.0)
+        let mut prepared = PreparedCommand::new(&command)?;
+        if let Some(visitor) = command.visitor {
+            prepared = prepared.caused_by(visitor.user, visitor.session);
+        }
+        Ok(self.tenant.propose_with(context, async { Ok(prepared) }).await?.reply.0)
     }
 
     /// Reads the next events of the tenant, or of the organization in which the caller acts.
