@@ -6,6 +6,7 @@ mod deviations;
 mod exchange;
 mod flows;
 mod github;
+mod google;
 mod groups;
 mod links;
 mod microsoft;

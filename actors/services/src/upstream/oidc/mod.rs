@@ -44,11 +44,15 @@ const SCOPES: &str = "email profile";
 /// Entry of `trustedAudiences` that accepts every further audience.
 const ANY_AUDIENCE: &str = "*";
 
+/// The issuer of Google.
+const GOOGLE: &str = "https://accounts.google.com";
+
+/// The ends of Gmail's addresses.
+const GMAIL: [&str; 2] = ["@gmail.com", "@googlemail.com"];
+
 /// Issuers with a second name in some tokens or documents, and their usual names.
-const SECOND_NAMES: [(&str, &str); 2] = [
-    ("accounts.google.com", "https://accounts.google.com"),
-    ("https://account.apple.com", "https://appleid.apple.com"),
-];
+const SECOND_NAMES: [(&str, &str); 2] =
+    [("accounts.google.com", GOOGLE), ("https://account.apple.com", "https://appleid.apple.com")];
 
 fn quirks(provider: &Provider) -> ProviderQuirks {
     match &provider.kind {
@@ -401,6 +405,12 @@ fn person(
     let login_name = || text("preferred_username").or_else(|| text("upn")).filter(|_| trusts_email);
     let email = text("email").or_else(|| text("emails")).or_else(login_name);
     let email = email.and_then(|email| EmailAddress::asserted(&email));
+    // Invariant: Google confirms only the addresses of Gmail, and those of Workspace accounts, which have `hd`. It
+    // verifies any other address once, and still sends `email_verified` after the mailbox has passed to another person.
+    let is_google = provider.name == "google" || is_same_issuer(&issuer, GOOGLE);
+    let is_authority = |email: &EmailAddress| {
+        !is_google || text("hd").is_some() || GMAIL.iter().any(|end| email.as_str().ends_with(end))
+    };
     let mut given = text("given_name");
     let mut family = text("family_name");
     if let (None, None, Some(full)) = (&given, &family, text("name")) {
@@ -411,7 +421,7 @@ fn person(
         provider: provider.name.clone(),
         issuer,
         subject: subject(provider, &id)?,
-        email_verified: verified && email.is_some(),
+        email_verified: verified && email.as_ref().is_some_and(is_authority),
         email: email.map(|email| email.as_str().to_owned()),
         first_name: name(given.as_deref()),
         last_name: name(family.as_deref()),

@@ -132,6 +132,19 @@ fn an_address_is_verified_by_its_provider_or_by_the_settings() {
 }
 
 #[test]
+fn google_confirms_no_foreign_address_under_another_name_or_with_trust() {
+    let trusting = provider(TokenPolicy { trust_email: true, ..TokenPolicy::default() });
+    for (changes, is_verified) in [
+        (json!({ "email_verified": true }), false),
+        (json!({}), false),
+        (json!({ "email_verified": true, "hd": "example.com" }), true),
+    ] {
+        let found = person(&trusting, GOOGLE.into(), &claims(changes), &Claims::default());
+        assert_eq!(found.expect("an account").email_verified, is_verified);
+    }
+}
+
+#[test]
 fn userinfo_confirms_only_its_own_address() {
     let strict = provider(TokenPolicy::default());
     for (email, is_verified) in [("Ann@example.com", true), ("eve@example.com", false)] {
