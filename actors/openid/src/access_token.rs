@@ -8,7 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
-use janua_actors::tokens::TokenDigest;
+use janua_actors::tokens::{RESTRICTED_AUDIENCE, TokenDigest};
 use janua_base::codec;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::payer::Payer;
@@ -52,6 +52,8 @@ pub(crate) struct AccessToken {
     pub jti: String,
     pub cnf: Option<Confirmation>,
     pub org: Option<String>,
+    #[serde(default)]
+    restricted: bool,
     pub act: Option<ActingParty>,
 }
 
@@ -75,9 +77,15 @@ impl AccessToken {
         Timestamp::from_unix_ms(self.exp.saturating_mul(1000))
     }
 
+    /// The first value of `aud`.
+    pub fn first_audience(&self) -> &str {
+        self.aud.get(0).unwrap_or(&self.aud).as_str().unwrap_or_default()
+    }
+
     /// The identifier of the resource, else the issuer.
     pub fn audience(&self) -> &str {
-        self.aud.get(0).unwrap_or(&self.aud).as_str().unwrap_or_default()
+        let first = self.first_audience();
+        first.strip_prefix(RESTRICTED_AUDIENCE).filter(|_| self.restricted).unwrap_or(first)
     }
 
     /// Returns its scopes among those that the present rules allow. `None` if it has lost them all, which ends it.

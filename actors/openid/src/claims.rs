@@ -1,7 +1,7 @@
 //! Claims about a user, as JSON.
 
 use janua_actors::tenant::TenantRef;
-use janua_actors::tokens::OrganizationClaims;
+use janua_actors::tokens::{OrganizationClaims, RESTRICTED_AUDIENCE};
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_openid_state::{Groups, UserClaims, Username, scopes};
@@ -152,11 +152,14 @@ impl Claims {
     }
 
     /// Sets `aud` to some audiences, followed by the texts that it has from a custom claim. One audience is no list.
+    /// In a restricted token, each of them follows [`RESTRICTED_AUDIENCE`].
     pub fn set_audiences(&mut self, first: impl IntoIterator<Item = String>) {
         let additional = self.0.remove("aud").unwrap_or_default();
-        let additional = audiences(&additional).iter().filter(|one| one.is_string()).cloned();
+        let additional = audiences(&additional).iter().filter_map(Value::as_str).map(String::from);
+        let prefix = if self.0.contains_key("restricted") { RESTRICTED_AUDIENCE } else { "" };
         let mut all = Vec::new();
-        for audience in first.into_iter().map(Value::from).chain(additional) {
+        for name in first.into_iter().chain(additional) {
+            let audience = Value::from(format!("{prefix}{name}"));
             if !all.contains(&audience) {
                 all.push(audience);
             }

@@ -53,9 +53,12 @@ impl Provider {
         let Some(token) = self.verify(token).await? else { return Ok(None) };
         let resources = &client.settings.introspects;
         let is_audience = audiences(&token.aud).contains(&client.client_id().into());
+        // Many APIs read only `active`. So an API sees a restricted token only if it lists the audience of such tokens.
         let is_visible = token.client() == client.id
             || (is_audience && client.is_trusted())
-            || resources.iter().any(|identifier| same_identifier(identifier, token.audience()));
+            || resources
+                .iter()
+                .any(|identifier| same_identifier(identifier, token.first_audience()));
         if is_visible { self.describe(token).await } else { Ok(None) }
     }
 

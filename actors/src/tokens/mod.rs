@@ -25,6 +25,12 @@ pub(crate) use signatures::{SignatureJob, SignaturePool};
 /// Maximum length of the permissions together with the custom claims. A default nginx accepts a header of 8 KiB.
 const MAX_VARIABLE_BYTES: usize = 5120;
 
+/// The beginning of each audience of a restricted token.
+///
+/// Invariant: a restricted token has no audience of an ordinary one. The owner of an organization can obtain it for a
+/// guest, and a JWT library that does not know the claim `restricted` would accept it as the guest's own.
+pub const RESTRICTED_AUDIENCE: &str = "urn:janua:restricted:";
+
 /// The claims of an access token (RFC 7519 §4.1, OpenID Connect Core §2). The order of the first three
 /// matters to [`VerifiedToken::read`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -37,7 +43,7 @@ pub struct TokenClaims {
     pub exp: u64,
     /// The deployment's public URL.
     pub iss: String,
-    /// Audience: the tenant's setting, or the issuer.
+    /// Audience: the tenant's setting, or the issuer. In a restricted token, it follows [`RESTRICTED_AUDIENCE`].
     pub aud: String,
     /// Id of the tenant.
     pub tid: String,
@@ -95,7 +101,7 @@ impl TokenClaims {
             restricted: is_restricted,
             act: claims.impersonator.clone().map(|id| ActingParty::new(id, None)),
             iss: issuer.into(),
-            aud: audience.into(),
+            aud: [if is_restricted { RESTRICTED_AUDIENCE } else { "" }, audience].concat(),
             sub: claims.user.to_string(),
             tid: tenant.into(),
             client_id: claims.application.as_ref().map(|it| it.client_id.clone()),

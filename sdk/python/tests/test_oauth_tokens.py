@@ -1,11 +1,14 @@
 """Access tokens of the OpenID provider, and custom claims."""
 
+import time
 from uuid import uuid4
 
 import httpx
 import jwt
 import pytest
 from conftest import PASSWORD, URLS, new_address
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from jwt.algorithms import OKPAlgorithm
 
 from janua import InvalidTokenError, JanuaClient, params
 
@@ -63,3 +66,17 @@ def test_the_issuer_may_be_that_of_a_realm(operator: JanuaClient) -> None:
         form = {"grant_type": "client_credentials", "client_id": job.id, "client_secret": job.secret}
         token = httpx.post(f"{URLS[0]}/tenants/{tenant.id}/oauth/token", data=form).json()["access_token"]
         assert janua.verify_oauth_token(token, issuer=f"{origin}/realms/shop", audience=audience).client_id == job.id
+
+
+def test_a_restricted_token_has_another_audience_and_passes_only_on_request(monkeypatch: pytest.MonkeyPatch) -> None:
+    key, issuer, audience = Ed25519PrivateKey.generate(), f"{URLS[0]}/tenants/default", "https://api.example"
+    private, public = (jwt.PyJWK(OKPAlgorithm.to_jwk(one, as_dict=True)) for one in (key, key.public_key()))
+    monkeypatch.setattr("janua.access_tokens.read_keys", lambda _: {"key": public})
+    claims = {"iss": issuer, "sub": "usr_guest", "client_id": "notes", "exp": int(time.time()) + 60, "restricted": True}
+    token = jwt.encode({**claims, "aud": f"urn:janua:restricted:{audience}"}, private, "EdDSA", {"kid": "key"})
+    janua = JanuaClient(base_url=URLS)
+    assert janua.verify_oauth_token(token, issuer=issuer, audience=audience, allow_restricted=True).restricted
+    with pytest.raises(InvalidTokenError, match="restricted"):
+        janua.verify_oauth_token(token, issuer=issuer, audience=audience)
+    with pytest.raises(InvalidTokenError, match="Audience"):
+        janua.verify_oauth_token(token, issuer=issuer, audience="https://other.example", allow_restricted=True)

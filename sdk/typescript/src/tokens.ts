@@ -6,7 +6,7 @@ import type { KeyCache } from './keys.js';
 export interface AccessTokenClaims {
   /** Public address of the server. */
   iss: string;
-  /** Audience: the setting of the tenant, or the issuer. */
+  /** Audience: the setting of the tenant, or the issuer. In a restricted token, it follows `urn:janua:restricted:`. */
   aud: string;
   /** Id of the user. */
   sub: string;
@@ -74,6 +74,9 @@ const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm |
 /** Accepted difference between the clocks of server and client in seconds. */
 const CLOCK_TOLERANCE = 5;
 
+/** The beginning of each audience of a restricted token. */
+const RESTRICTED_AUDIENCE = 'urn:janua:restricted:';
+
 /** Verifies an access token of a session or of the OpenID provider. Each kind has its own keys. */
 export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenClaims>(
   keys: KeyCache,
@@ -105,12 +108,14 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   if (claims.exp + CLOCK_TOLERANCE <= Date.now() / 1000) {
     throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
   }
-  if ((audience != null && ![claims.aud].flat().includes(audience)) || (issuer ?? claims.iss) !== claims.iss) {
+  if (claims.restricted && !allowRestricted) throw restrictedSession();
+  const accepted = claims.restricted ? [audience, RESTRICTED_AUDIENCE + audience] : [audience];
+  const hasAudience = audience == null || [claims.aud].flat().some((one) => accepted.includes(one));
+  if (!hasAudience || (issuer ?? claims.iss) !== claims.iss) {
     throw invalid('The access token has another audience or issuer');
   }
   if (clientId != null && claims.client_id !== clientId) throw invalid('The access token is for another application');
   if (claims.cnf) throw invalid('The access token is bound to a DPoP key');
-  if (claims.restricted && !allowRestricted) throw restrictedSession();
   return claims;
 }
 

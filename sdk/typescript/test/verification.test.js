@@ -53,13 +53,18 @@ test('the token of a restricted session is accepted only on request', async () =
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const { publicKey, privateKey } = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const keys = [{ ...(await crypto.subtle.exportKey('jwk', publicKey)), kid: 'key', alg: 'ES256' }];
-  const parts = [{ kid: 'key' }, { sub: 'usr_guest', exp: Date.now(), restricted: true }];
+  const [audience, aud] = ['https://api.example', 'urn:janua:restricted:https://api.example'];
+  const parts = [{ kid: 'key' }, { sub: 'usr_guest', aud, exp: Date.now(), restricted: true }];
   const content = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
   const signature = Buffer.from(await crypto.subtle.sign(algorithm, privateKey, Buffer.from(content)));
   const token = `${content}.${signature.toString('base64url')}`;
   const janua = new JanuaClient({ baseUrl, fetch: async () => Response.json({ keys }) });
-  await assert.rejects(janua.verifyAccessToken(token), { code: 'invalid_token', message: /restricted/ });
-  assert.equal((await janua.verifyAccessToken(token, { allowRestricted: true })).restricted, true);
+  const verify = (expected) => janua.verifyAccessToken(token, expected);
+  for (const expected of [{}, { audience }, { audience: aud }]) {
+    await assert.rejects(verify(expected), { code: 'invalid_token', message: /restricted/ });
+    assert.equal((await verify({ ...expected, allowRestricted: true })).restricted, true);
+  }
+  await assert.rejects(verify({ audience: 'https://other.example', allowRestricted: true }), /audience/);
 });
 
 test('a token with a critical extension is rejected', async () => {

@@ -3,7 +3,7 @@
 use janua_tests::customers::Customer;
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
-use janua_tests::oauth_client::{EXCHANGE_GRANT, OAuthClient};
+use janua_tests::oauth_client::{EXCHANGE_GRANT, OAuthClient, part};
 use janua_tests::{Node, User};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -124,6 +124,41 @@ async fn only_a_client_of_the_organization_exchanges_the_token_of_a_restricted_l
         let response = agent.exchange(tokens.get("access_token"), API).await;
         assert_eq!(response.status, status, "{}", response.text);
     }
+}
+
+#[tokio::test]
+async fn an_access_token_of_a_restricted_login_has_no_audience_of_an_ordinary_one() {
+    const API: &str = "https://api.example";
+
+    let Scene { node, acme, guest, mut tab, restricted: (client, _), .. } = Scene::new().await;
+    let server = json!({ "name": "API", "identifier": API });
+    node.manage(Method::POST, "/resource-servers", server).await.expect_ok(201);
+    let change = json!({
+        "resources": [{ "identifier": API }], "audienceIncludesClient": true,
+        "additionalAudiences": "['billing']",
+    });
+    node.manage(Method::PATCH, &format!("/clients/{}", client.id), change).await.expect_ok(200);
+    let ordinary = [API, &client.id, "billing"];
+    let restricted = ordinary.map(|name| format!("urn:janua:restricted:{name}"));
+    let tokens = client.tokens(&mut tab, &[("resource", API)]).await;
+    assert_eq!(tokens.claim_of("access_token", "aud"), json!(restricted));
+    assert_eq!(tokens.claim_of("id_token", "aud"), client.id);
+
+    let token = tokens.get("access_token");
+    let fields = json!({
+        "grantTypes": [EXCHANGE_GRANT], "exchanges": [{ "from": API, "to": API }],
+        "organizationId": acme.id,
+    });
+    let exchanged = OAuthClient::create(&node, fields).await.exchange(token, API).await;
+    assert_eq!(part(exchanged.member("access_token"), 1)["aud"], restricted[0]);
+    for (listed, is_active) in [(API, false), (&restricted[0], true)] {
+        let api = OAuthClient::create(&node, json!({ "introspects": [listed] })).await;
+        assert_eq!(api.is_active(token).await, is_active, "{listed}");
+    }
+
+    configure(&node, &acme, json!({ "ssoRequired": false })).await;
+    let own = client.tokens(&mut Tab::signed_in(&node, &guest).await, &[("resource", API)]).await;
+    assert_eq!(own.claim_of("access_token", "aud"), json!(ordinary));
 }
 
 #[tokio::test]

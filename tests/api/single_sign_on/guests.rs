@@ -86,7 +86,10 @@ async fn the_provider_of_one_organization_does_not_act_for_a_guest_elsewhere() {
     let session = Session::of(&node.api, entered.expect_ok(200).data()).refresh_tokens().await;
     assert_eq!(session.me().await.expect_ok(200).text_of("id"), guest.id);
     assert_eq!(claims_of(&session)["restricted"], true);
-    assert_eq!(claims_of(&guest.log_in().await).get("restricted"), None);
+    let own_claims = claims_of(&guest.log_in().await);
+    assert_eq!(own_claims.get("restricted"), None);
+    assert_eq!(own_claims["aud"], "http://localhost:3000");
+    assert_eq!(claims_of(&session)["aud"], "urn:janua:restricted:http://localhost:3000");
     session.get(&path).await.expect_ok(200);
     session.get("/roles").await.expect_ok(200);
     assert_eq!(reachable(&node, &session, &own).await, Vec::<String>::new());

@@ -7,6 +7,7 @@ mod limits;
 mod organization_forms;
 mod passkeys;
 mod removals;
+mod restricted_tokens;
 mod table;
 
 use janua::Node;

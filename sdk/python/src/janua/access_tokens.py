@@ -18,6 +18,9 @@ if TYPE_CHECKING:
 CLOCK_TOLERANCE = 5
 """Accepted difference between the clocks of server and client in seconds."""
 
+RESTRICTED_AUDIENCE = "urn:janua:restricted:"
+"""The beginning of each audience of a restricted token."""
+
 
 class VerifiedToken(Model):
     """Claims of every verified token."""
@@ -147,9 +150,11 @@ def verify[Token: VerifiedToken](
     if key is None:
         raise InvalidTokenError("The tenant has no such key")
     options: Any = {"require": ["exp", "sub"], "verify_aud": audience is not None}
+    is_restricted = claims_of(token).get("restricted")
+    accepted = [audience, RESTRICTED_AUDIENCE + audience] if audience and is_restricted else audience
     try:
         claims = jwt.decode(
-            token, key, [key.algorithm_name], audience=audience, issuer=issuer, options=options, leeway=CLOCK_TOLERANCE
+            token, key, [key.algorithm_name], audience=accepted, issuer=issuer, options=options, leeway=CLOCK_TOLERANCE
         )
         # An ID token has the same keys, and may have the same `typ`.
         if kind is OAuthToken and "client_id" not in claims:
