@@ -32,7 +32,9 @@ def test_with_a_client_id_the_verifier_accepts_only_the_tokens_of_that_applicati
     other = janua.auth.login(email=email, password=PASSWORD).session
     assert own and other
     assert janua.verify_access_token(own.access_token, client_id=shop.client_id).client_id == shop.client_id
-    assert janua.verify_access_token(other.access_token).client_id is None
+    assert janua.verify_access_token(other.access_token, allow_any_client=True).client_id is None
+    with pytest.raises(ValueError, match="client_id"):
+        janua.verify_access_token(other.access_token)
     for session, client_id in [(other, shop.client_id), (own, "other"), (own, "")]:
         with pytest.raises(InvalidTokenError, match="another application"):
             janua.verify_access_token(session.access_token, client_id=client_id)

@@ -226,20 +226,22 @@ def test_access_tokens_are_verified_with_cached_keys(janua: JanuaClient, operato
     organization = user.organizations.create(name="Acme")
     user.organizations.switch(organization.id)
     assert user.session
-    claims = janua.verify_access_token(user.session.access_token)
+    claims = janua.verify_access_token(user.session.access_token, allow_any_client=True)
     assert (claims.user_id, claims.organization_id) == (user.users.me.get().id, organization.id)
     assert claims.permissions and "members:write" in claims.permissions
 
     header, payload, signature = user.session.access_token.split(".")
     for forged in ("", "forged", f"{header}.{payload}.{signature[::-1]}", f"{header}.{payload}."):
         with pytest.raises(InvalidTokenError):
-            janua.verify_access_token(forged)
+            janua.verify_access_token(forged, allow_any_client=True)
     with pytest.raises(InvalidTokenError):
-        janua.verify_access_token(user.session.access_token, audience="https://other.example")
+        janua.verify_access_token(user.session.access_token, audience="https://other.example", allow_any_client=True)
 
     other = operator.admin.tenants.create(slug=f"other-{uuid4().hex[:8]}")
     with pytest.raises(InvalidTokenError):
-        janua.with_options(api_key=other.secret_key).verify_access_token(user.session.access_token)
+        janua.with_options(api_key=other.secret_key).verify_access_token(
+            user.session.access_token, allow_any_client=True
+        )
 
 
 def test_access_tokens_are_accepted_if_the_clock_of_the_server_is_ahead(
@@ -250,10 +252,10 @@ def test_access_tokens_are_accepted_if_the_clock_of_the_server_is_ahead(
     clock = Mock()
     monkeypatch.setattr("jwt.api_jwt.datetime", clock)
     clock.now.return_value = datetime.now(UTC) - timedelta(seconds=3)
-    janua.verify_access_token(session.access_token)
+    janua.verify_access_token(session.access_token, allow_any_client=True)
     clock.now.return_value -= timedelta(minutes=1)
     with pytest.raises(InvalidTokenError):
-        janua.verify_access_token(session.access_token)
+        janua.verify_access_token(session.access_token, allow_any_client=True)
 
 
 def success() -> httpx.Response:

@@ -114,17 +114,17 @@ def test_a_clock_that_is_ahead_causes_no_refresh(janua: JanuaClient, monkeypatch
 def test_old_keys_are_used_while_the_server_hangs(operator: JanuaClient, monkeypatch: pytest.MonkeyPatch) -> None:
     janua, network, tenant = new_tenant(operator)
     token = new_session(janua).access_token
-    janua.verify_access_token(token)
+    janua.verify_access_token(token, allow_any_client=True)
     operator.admin.tenants.revoke_signing_keys(tenant)
     monkeypatch.setattr("janua._sync.keys.monotonic", lambda: time.monotonic() + 700)
     network.is_open.clear()
     start = time.monotonic()
-    assert all(janua.verify_access_token(token) for _ in range(20))
+    assert all(janua.verify_access_token(token, allow_any_client=True) for _ in range(20))
     assert time.monotonic() - start < 4
     network.is_open.set()
     # The running load replaces the keys.
     with suppress(InvalidTokenError):
-        while janua.verify_access_token(token):
+        while janua.verify_access_token(token, allow_any_client=True):
             assert time.monotonic() - start < 60
             time.sleep(0.05)
     assert network.paths.count("/.well-known/jwks.json") <= 3
@@ -134,23 +134,23 @@ def test_forged_tokens_fail_at_once_share_one_load_and_delay_no_rotation(operato
     def forge(number: int) -> None:
         header = base64.urlsafe_b64encode(json.dumps({"kid": str(number)}).encode()).decode().rstrip("=")
         with pytest.raises(InvalidTokenError, match="no such key"):
-            janua.verify_access_token(f"{header}.e30.AAAA")
+            janua.verify_access_token(f"{header}.e30.AAAA", allow_any_client=True)
 
     janua, network, tenant = new_tenant(operator)
-    janua.verify_access_token(new_session(janua).access_token)
+    janua.verify_access_token(new_session(janua).access_token, allow_any_client=True)
     with ThreadPoolExecutor(50) as threads:
         list(threads.map(forge, range(50)))
     forge(50)
     assert network.paths.count("/.well-known/jwks.json") == 2
     for _ in range(2):
         operator.admin.tenants.rotate_signing_key(tenant)
-        janua.verify_access_token(new_session(janua).access_token)
+        janua.verify_access_token(new_session(janua).access_token, allow_any_client=True)
 
 
 def test_a_token_with_a_critical_extension_is_rejected(janua: JanuaClient) -> None:
     header = base64.urlsafe_b64encode(b'{"kid":"1","crit":["b64"],"b64":true}').decode().rstrip("=")
     with pytest.raises(InvalidTokenError, match="critical"):
-        janua.verify_access_token(f"{header}.e30.AAAA")
+        janua.verify_access_token(f"{header}.e30.AAAA", allow_any_client=True)
 
 
 def test_errors_can_be_pickled_and_copied(janua: JanuaClient) -> None:
@@ -187,7 +187,8 @@ def test_an_asynchronous_client_works_in_several_event_loops(operator: JanuaClie
 
     async def work() -> httpx.AsyncClient:
         await asyncio.gather(*(user.users.me.get() for _ in range(5)))
-        await asyncio.gather(*(client.verify_access_token(refreshed[-1].access_token) for _ in range(5)))
+        token = refreshed[-1].access_token
+        await asyncio.gather(*(client.verify_access_token(token, allow_any_client=True) for _ in range(5)))
         return await client._transport.http.get()
 
     client = AsyncJanuaClient(base_url=URLS, tenant_id=tenant, max_retries=0)

@@ -39,7 +39,7 @@ def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: Janu
     plain = httpx.post(f"{provider}/oauth/token", data=form).json()["access_token"]
     janua.verify_oauth_token(plain, issuer=issuer, audience=audience)
     with pytest.raises(InvalidTokenError):
-        janua.verify_access_token(plain)
+        janua.verify_access_token(plain, allow_any_client=True)
 
     login = janua.auth.register(email=new_address(), password=PASSWORD)
     assert login.user
@@ -53,7 +53,7 @@ def test_a_token_of_the_provider_is_verified_for_its_resource_server(janua: Janu
         with pytest.raises(InvalidTokenError):
             janua.verify_oauth_token(invalid, issuer=its_issuer, audience=its_audience)
     with pytest.raises(InvalidTokenError, match="verify_oauth_token"):
-        janua.verify_access_token(token)
+        janua.verify_access_token(token, allow_any_client=True)
 
 
 def test_the_issuer_may_be_that_of_a_realm(operator: JanuaClient) -> None:

@@ -49,7 +49,7 @@ def test_a_lock_that_is_held_during_a_fork_blocks_no_worker(janua: JanuaClient) 
     tokens = janua.auth.register(email=new_address(), password=PASSWORD).session
     assert tokens
     with janua._keys._lock.get():
-        assert exit_code(fork(lambda: bool(janua.verify_access_token(tokens.access_token)))) == 0
+        assert exit_code(fork(lambda: bool(janua.verify_access_token(tokens.access_token, allow_any_client=True)))) == 0
 
 
 def test_a_given_http_client_serves_one_process_and_a_function_serves_all() -> None:

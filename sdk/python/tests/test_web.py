@@ -303,14 +303,14 @@ def test_a_missing_permission_token_or_organization_is_an_error(missing: Any) ->
     with pytest.raises(janua.InvalidTokenError):
         SERVER.with_options(token=missing)
     with pytest.raises(janua.InvalidTokenError):
-        SERVER.verify_access_token(missing)
+        SERVER.verify_access_token(missing, allow_any_client=True)
 
 
 def test_a_deeply_nested_token_is_invalid() -> None:
     nested, empty = to_base64(b"[" * 3000), to_base64(b"{}")
     for token in (f"{nested}.{empty}.AA", f"{empty}.{nested}.AA"):
         with pytest.raises(janua.InvalidTokenError):
-            SERVER.verify_access_token(token)
+            SERVER.verify_access_token(token, allow_any_client=True)
 
 
 def test_the_client_of_a_visitor_has_no_right_of_the_key() -> None:
@@ -437,8 +437,8 @@ def test_a_restricted_session_needs_the_consent_of_the_application(monkeypatch: 
     assert strict.renew(unchecked, None) is None
     assert permissive.renew(due, None)
     with pytest.raises(janua.InvalidTokenError, match="restricted"):
-        SERVER.verify_access_token(tokens.access_token)
-    SERVER.verify_access_token(tokens.access_token, allow_restricted=True)
+        SERVER.verify_access_token(tokens.access_token, allow_any_client=True)
+    SERVER.verify_access_token(tokens.access_token, allow_restricted=True, allow_any_client=True)
 
 
 def test_the_key_selects_its_tenant(operator: JanuaClient, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -31,7 +31,13 @@ import { Users } from './resources/users.js';
 import { Webhooks } from './resources/webhooks.js';
 import { CurrentSession, MAX_REFRESHES } from './session.js';
 import { defaultStorage, isToken, memoryStorage, type SessionStorage, type StoredSession } from './storage.js';
-import { type AccessTokenClaims, type ExpectedClaims, type OAuthTokenClaims, verifyToken } from './tokens.js';
+import {
+  type AccessTokenClaims,
+  type ExpectedClaims,
+  type ExpectedSessionClaims,
+  type OAuthTokenClaims,
+  verifyToken,
+} from './tokens.js';
 import { type CallOptions, Transport, type TransportOptions } from './transport.js';
 import { keepWatching } from './watch.js';
 import { createCredential, getCredential, type PasskeyDialog } from './webauthn.js';
@@ -213,7 +219,7 @@ export class JanuaClient {
     const accessToken = await this.session.accessToken();
     if (!accessToken) return new PermissionSet([], query.resourceIds);
     const { sub, org, permissions } = this.#hasForeignToken
-      ? await this.verifyAccessToken(accessToken, { allowRestricted: true })
+      ? await this.verifyAccessToken(accessToken, { allowAnyClient: true, allowRestricted: true })
       : claimsOf({ accessToken });
     const { organizationId = org, resourceIds } = query;
     if (permissions && organizationId === org && !resourceIds?.length) return new PermissionSet(permissions);
@@ -244,8 +250,9 @@ export class JanuaClient {
    *
    * It needs no scope.
    * @throws JanuaError with `invalid_token` or `session_expired`, or with a common code if the keys cannot be loaded.
+   * @throws TypeError without `clientId` or `allowAnyClient`.
    */
-  verifyAccessToken(token: string, expected?: ExpectedClaims): Promise<AccessTokenClaims> {
+  verifyAccessToken(token: string, expected: ExpectedSessionClaims): Promise<AccessTokenClaims> {
     return verifyToken(this.#keysAt('/.well-known/jwks.json'), 'session', token, expected);
   }
 

@@ -58,11 +58,20 @@ export interface OAuthTokenClaims extends SharedClaims {
 export interface ExpectedClaims {
   audience?: string;
   issuer?: string;
-  /** Accepts only tokens of this application. A user whom its access rule denies can still obtain other tokens. */
+  /** Accepts only tokens of this application. */
   clientId?: string;
   /** Accepts tokens with the claim `restricted`. Serve them only data of their `org`, and nothing personal. */
   allowRestricted?: boolean;
 }
+
+/**
+ * Claims that the token of a session must have. It needs `clientId`, because a user whom the access rule of your
+ * application denies can still obtain other tokens. `allowAnyClient` accepts those too, such as that of `auth.login`.
+ */
+export type ExpectedSessionClaims = ExpectedClaims & ({ clientId: string } | { allowAnyClient: true });
+
+/** The options of both kinds of token. */
+type Options = ExpectedClaims & { allowAnyClient?: boolean };
 
 /** Parameters of the Web Crypto API. A key is used only with its own algorithm. */
 const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm | RsaHashedImportParams> = {
@@ -82,10 +91,13 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   keys: KeyCache,
   kind: 'session' | 'provider',
   token: string,
-  expected: ExpectedClaims = {},
+  expected: Options = {},
 ): Promise<Claims> {
   assertExpected(expected);
-  const { audience, issuer, clientId, allowRestricted } = expected;
+  const { audience, issuer, clientId, allowAnyClient, allowRestricted } = expected;
+  if (kind === 'session' && clientId == null && allowAnyClient !== true) {
+    throw new TypeError('Pass the clientId of your application, or allowAnyClient: true');
+  }
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
   const { kid, crit, typ } = parse<Record<string, unknown> | null>(header) ?? {};
   if (rest.length > 0 || typeof kid !== 'string') throw invalid('The access token is malformed');
@@ -120,7 +132,7 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
 }
 
 /** Rejects an unset variable or an unknown name, with which the verification would accept more tokens than meant. */
-function assertExpected({ allowRestricted, ...claims }: ExpectedClaims): void {
+function assertExpected({ allowAnyClient, allowRestricted, ...claims }: Options): void {
   for (const [name, value] of Object.entries(claims)) {
     if (value == null || !['audience', 'issuer', 'clientId'].includes(name)) {
       throw new TypeError(`The option ${name} is invalid`);

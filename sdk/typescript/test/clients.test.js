@@ -7,7 +7,7 @@ import { createAuth } from '@janua/sdk/server';
 
 import { Agent } from './support/agent.js';
 import { behindGuard } from './support/guards.js';
-import { baseUrl, createApplication, createTenant, newEmail, password } from './support/node.js';
+import { ANY_CLIENT, baseUrl, createApplication, createTenant, newEmail, password } from './support/node.js';
 
 const appUrl = 'https://app.example.com';
 const tenant = await createTenant({ impersonation: { enabled: true } });
@@ -24,7 +24,7 @@ test('with a client id, the verifier accepts only the tokens of that application
   const { text: token } = await agent.request(appUrl);
   assert.equal((await auth.client.verifyAccessToken(token, { clientId: 'shop' })).client_id, 'shop');
   const { session } = await server.auth.login({ email: agent.email, password });
-  await server.verifyAccessToken(session.accessToken);
+  await server.verifyAccessToken(session.accessToken, ANY_CLIENT);
   await assert.rejects(server.verifyAccessToken(session.accessToken, { clientId: 'shop' }), { code: 'invalid_token' });
   for (const clientId of ['other', '']) {
     await assert.rejects(server.verifyAccessToken(token, { clientId }), { code: 'invalid_token' });

@@ -164,7 +164,7 @@ test('a missing or misspelled option is an error, and never a weaker guard', asy
   }
   assert.throws(() => createAuth({ ...settings, checkInterval: NaN }), /checkInterval/);
   const token = admin.bearer.Authorization.split(' ')[1];
-  for (const expected of [{ clientId: undefined }, { client: 'shop' }]) {
+  for (const expected of [undefined, { allowAnyClient: 'false' }, { clientId: undefined }, { client: 'shop' }]) {
     await assert.rejects(server.verifyAccessToken(token, expected), TypeError);
   }
 });

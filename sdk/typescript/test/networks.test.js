@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { JanuaClient, JanuaError, memoryStorage } from '@janua/sdk';
 
-import { baseUrl, createTenant, newEmail, operator, password, server, signUp } from './support/node.js';
+import { ANY_CLIENT, baseUrl, createTenant, newEmail, operator, password, server, signUp } from './support/node.js';
 import { startProxy } from './support/proxy.js';
 
 test('the response of a proxy is an error, and the session stays', async (context) => {
@@ -100,29 +100,29 @@ async function verifier() {
 test('old keys are used while the server hangs, and replaced when it responds', async (context) => {
   const [hanging, responding] = [await verifier(), await verifier()];
   const [token, revoked] = [await hanging.newToken(), await responding.newToken()];
-  await hanging.janua.verifyAccessToken(token);
-  await responding.janua.verifyAccessToken(revoked);
+  await hanging.janua.verifyAccessToken(token, ANY_CLIENT);
+  await responding.janua.verifyAccessToken(revoked, ANY_CLIENT);
   await operator.admin.tenants.revokeSigningKeys(responding.id);
   hanging.hangs = true;
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 700_000 });
   const start = performance.now();
-  for (let count = 0; count < 20; count++) await hanging.janua.verifyAccessToken(token);
+  for (let count = 0; count < 20; count++) await hanging.janua.verifyAccessToken(token, ANY_CLIENT);
   assert.ok(performance.now() - start < 4000);
   assert.equal(hanging.loads, 2);
-  while (await responding.janua.verifyAccessToken(revoked).catch(() => false)) await sleep(50);
+  while (await responding.janua.verifyAccessToken(revoked, ANY_CLIENT).catch(() => false)) await sleep(50);
 });
 
 test('forged tokens fail at once, share one request, and delay no rotation', async () => {
   const keys = await verifier();
-  await keys.janua.verifyAccessToken(await keys.newToken());
+  await keys.janua.verifyAccessToken(await keys.newToken(), ANY_CLIENT);
   const forged = (kid) => `${Buffer.from(JSON.stringify({ kid })).toString('base64url')}.e30.AAAA`;
-  const flood = Array.from({ length: 500 }, (_, index) => keys.janua.verifyAccessToken(forged(`key ${index}`)));
+  const flood = Array.from({ length: 500 }, (_, index) => keys.janua.verifyAccessToken(forged(`key ${index}`), ANY_CLIENT));
   await Promise.all(flood.map((one) => assert.rejects(one, { code: 'invalid_token' })));
-  await assert.rejects(keys.janua.verifyAccessToken(forged('later')), { code: 'invalid_token' });
+  await assert.rejects(keys.janua.verifyAccessToken(forged('later'), ANY_CLIENT), { code: 'invalid_token' });
   assert.equal(keys.loads, 2);
   for (const loads of [3, 4]) {
     await operator.admin.tenants.rotateSigningKey(keys.id);
-    await keys.janua.verifyAccessToken(await keys.newToken());
+    await keys.janua.verifyAccessToken(await keys.newToken(), ANY_CLIENT);
     assert.equal(keys.loads, loads);
   }
 });

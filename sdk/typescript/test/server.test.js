@@ -10,7 +10,7 @@ import { createAuth } from '@janua/sdk/server';
 import { Agent } from './support/agent.js';
 import { until } from './support/applications.js';
 import { behindGuard, statusOfGuard } from './support/guards.js';
-import { baseUrl, createTenant, operator } from './support/node.js';
+import { ANY_CLIENT, baseUrl, createTenant, operator } from './support/node.js';
 
 const DAY = 86_400_000;
 const appUrl = 'https://app.example.com';
@@ -172,7 +172,7 @@ test('the requests of a visitor leave the limit of the secret key to the applica
     assert.equal(await post(agent.copy(), 'logout'), 303);
     assert.equal((await agent.copy().request(`${appUrl}/dashboard`)).status, 303);
   }
-  await assert.rejects(auth.client.verifyAccessToken('eyJraWQiOiJ4In0.e30.AAAA'), { code: 'invalid_token' });
+  await assert.rejects(auth.client.verifyAccessToken('eyJraWQiOiJ4In0.e30.AAAA', ANY_CLIENT), { code: 'invalid_token' });
   await auth.client.request('GET /users', {});
 });
 

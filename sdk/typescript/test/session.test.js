@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { JanuaClient, memoryStorage } from '@janua/sdk';
 
-import { baseUrl, createTenant, newEmail, operator, password, server, signUp } from './support/node.js';
+import { ANY_CLIENT, baseUrl, createTenant, newEmail, operator, password, server, signUp } from './support/node.js';
 import { startProxy } from './support/proxy.js';
 
 test('after a login, the client sends its requests for the user', async () => {
@@ -76,7 +76,7 @@ test('a switch of the organization changes the access token', async () => {
   const first = await janua.organizations.create({ name: 'First' });
   await janua.organizations.create({ name: 'Second' });
   await janua.organizations.switch(first.id);
-  const claims = await janua.verifyAccessToken(await janua.session.accessToken());
+  const claims = await janua.verifyAccessToken(await janua.session.accessToken(), ANY_CLIENT);
   assert.equal(claims.org, first.id);
   assert.ok(claims.permissions.includes('billing:read'));
   const { refreshToken } = await janua.session.get();

@@ -6,7 +6,7 @@ import test from 'node:test';
 
 import { JanuaClient, verifyWebhook } from '@janua/sdk';
 
-import { baseUrl, createTenant, newEmail, operator, password, server } from './support/node.js';
+import { ANY_CLIENT, baseUrl, createTenant, newEmail, operator, password, server } from './support/node.js';
 
 for (const signingAlgorithm of ['ES256', 'EdDSA', 'RS256']) {
   test(`an access token with ${signingAlgorithm} is verified with cached keys`, async () => {
@@ -19,19 +19,19 @@ for (const signingAlgorithm of ['ES256', 'EdDSA', 'RS256']) {
     const janua = new JanuaClient({ baseUrl, apiKey: secretKey, fetch: countingFetch });
     const { user, session } = await janua.auth.register({ email: newEmail(), password });
     const token = session.accessToken;
-    const claims = await janua.verifyAccessToken(token);
+    const claims = await janua.verifyAccessToken(token, ANY_CLIENT);
     assert.deepEqual([claims.sub, claims.tid], [user.id, id]);
-    await janua.verifyAccessToken(token, { issuer: claims.iss, audience: claims.aud });
+    await janua.verifyAccessToken(token, { ...ANY_CLIENT, issuer: claims.iss, audience: claims.aud });
     assert.equal(loads, 1);
 
     const [header, payload, signature] = token.split('.');
     const forged = Buffer.from(JSON.stringify({ ...claims, sub: 'usr_other' })).toString('base64url');
     const malformed = [`${token}.more`, `${Buffer.from('null').toString('base64url')}..`, 'nonsense', ''];
     for (const invalid of [`${header}.${forged}.${signature}`, `${header}.${payload}.`, ...malformed]) {
-      await assert.rejects(janua.verifyAccessToken(invalid), { code: 'invalid_token', status: 401 });
+      await assert.rejects(janua.verifyAccessToken(invalid, ANY_CLIENT), { code: 'invalid_token', status: 401 });
     }
-    await assert.rejects(janua.verifyAccessToken(token, { audience: 'another' }), { code: 'invalid_token' });
-    await assert.rejects(server.verifyAccessToken(token), { code: 'invalid_token' }, 'a token of another tenant');
+    await assert.rejects(janua.verifyAccessToken(token, { ...ANY_CLIENT, audience: 'another' }), { code: 'invalid_token' });
+    await assert.rejects(server.verifyAccessToken(token, ANY_CLIENT), { code: 'invalid_token' }, 'a token of another tenant');
   });
 }
 
@@ -41,12 +41,12 @@ test('access tokens are verified with older keys while the server is unavailable
   const janua = new JanuaClient({ baseUrl, apiKey: process.env.JANUA_SECRET_KEY, fetch: interruptedFetch, maxRetries: 0 });
   const { user, session } = await janua.auth.register({ email: newEmail(), password });
   isAvailable = false;
-  await assert.rejects(janua.verifyAccessToken(session.accessToken), { code: 'connection_failed' });
+  await assert.rejects(janua.verifyAccessToken(session.accessToken, ANY_CLIENT), { code: 'connection_failed' });
   isAvailable = true;
-  await janua.verifyAccessToken(session.accessToken);
+  await janua.verifyAccessToken(session.accessToken, ANY_CLIENT);
   isAvailable = false;
   context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 700_000 });
-  assert.equal((await janua.verifyAccessToken(session.accessToken)).sub, user.id);
+  assert.equal((await janua.verifyAccessToken(session.accessToken, ANY_CLIENT)).sub, user.id);
 });
 
 test('the token of a restricted session is accepted only on request', async () => {
@@ -59,7 +59,7 @@ test('the token of a restricted session is accepted only on request', async () =
   const signature = Buffer.from(await crypto.subtle.sign(algorithm, privateKey, Buffer.from(content)));
   const token = `${content}.${signature.toString('base64url')}`;
   const janua = new JanuaClient({ baseUrl, fetch: async () => Response.json({ keys }) });
-  const verify = (expected) => janua.verifyAccessToken(token, expected);
+  const verify = (expected) => janua.verifyAccessToken(token, { ...ANY_CLIENT, ...expected });
   for (const expected of [{}, { audience }, { audience: aud }]) {
     await assert.rejects(verify(expected), { code: 'invalid_token', message: /restricted/ });
     assert.equal((await verify({ ...expected, allowRestricted: true })).restricted, true);
@@ -69,7 +69,7 @@ test('the token of a restricted session is accepted only on request', async () =
 
 test('a token with a critical extension is rejected', async () => {
   const header = Buffer.from(JSON.stringify({ kid: 'key', crit: ['b64'], b64: true })).toString('base64url');
-  await assert.rejects(server.verifyAccessToken(`${header}.e30.AAAA`), { code: 'invalid_token', message: /critical/ });
+  await assert.rejects(server.verifyAccessToken(`${header}.e30.AAAA`, ANY_CLIENT), { code: 'invalid_token', message: /critical/ });
 });
 
 test('a received webhook is verified', async () => {
@@ -152,7 +152,7 @@ test('a token of the OpenID provider is verified for its resource server', async
 
   await janua.clients.update(clientId, { accessTokenType: 'JWT' });
   await janua.verifyOAuthToken(await issue(), { issuer, audience });
-  await assert.rejects(janua.verifyAccessToken(await issue()), { status: 401 });
+  await assert.rejects(janua.verifyAccessToken(await issue(), ANY_CLIENT), { status: 401 });
 
   const { user, session } = await janua.auth.register({ email: newEmail(), password });
   assert.deepEqual(await janua.claims.preview({ userId: user.id, claims }), { claims: { tier: 2 }, errors: [] });
@@ -171,7 +171,7 @@ test('a token of the OpenID provider is verified for its resource server', async
     await assert.rejects(janua.verifyOAuthToken(invalid, { issuer, audience, ...changes }), { status: 401, message });
   }
   await assert.rejects(janua.verifyOAuthToken(token, { issuer }), TypeError);
-  await assert.rejects(janua.verifyAccessToken(token), /verifyOAuthToken/);
+  await assert.rejects(janua.verifyAccessToken(token, ANY_CLIENT), /verifyOAuthToken/);
 
   const realm = { publicUrl: `https://realm-${process.pid}.example.com`, issuerPath: '/auth/realms/shop' };
   await operator.admin.tenants.update(id, realm);

@@ -4,7 +4,7 @@ import test from 'node:test';
 
 import { JanuaClient, memoryStorage } from '@janua/sdk';
 
-import { baseUrl, createTenant, operator, signUp } from './support/node.js';
+import { ANY_CLIENT, baseUrl, createTenant, operator, signUp } from './support/node.js';
 
 const request = new AsyncLocalStorage();
 
@@ -31,7 +31,7 @@ test('visitors who refresh at the same time keep their own sessions', async () =
   for (const [index, { user, session, before }] of requests.entries()) {
     assert.equal(profiles[index].id, user.id);
     assert.notEqual(session.refreshToken, before.refreshToken);
-    assert.equal((await janua.verifyAccessToken(session.accessToken)).sub, user.id);
+    assert.equal((await janua.verifyAccessToken(session.accessToken, ANY_CLIENT)).sub, user.id);
   }
 });
 
@@ -63,7 +63,7 @@ test('a switch of the organization does not change the session of another user',
 test('the cookie of a visitor does not select the keys that verify tokens', async () => {
   const stranger = await visitor({ apiKey: (await createTenant()).publishableKey });
   const janua = new JanuaClient({ baseUrl, storage });
-  const verified = request.run(stranger, () => janua.verifyAccessToken(stranger.session.accessToken));
+  const verified = request.run(stranger, () => janua.verifyAccessToken(stranger.session.accessToken, ANY_CLIENT));
   await assert.rejects(verified, { code: 'invalid_token' });
 });
 

@@ -53,3 +53,6 @@ export async function createServiceTokens({ id, secretKey }, identifier, scopes)
   };
   return Promise.all(scopes.map(issue));
 }
+
+/** The option of `verifyAccessToken` for a token from the REST API. */
+export const ANY_CLIENT = { allowAnyClient: true };
