@@ -1,5 +1,7 @@
 //! Groups in the claims of a provider.
 
+use std::collections::HashSet;
+
 use super::claims::Claims;
 use super::provider::Provider;
 
@@ -8,9 +10,6 @@ pub(super) const GROUPS: &str = "groups";
 
 /// Claims that contain groups, unless the settings name another one.
 const GROUP_CLAIMS: [&str; 2] = ["groups", "roles"];
-
-/// Maximum number of groups that one login considers.
-const MAX_GROUPS: usize = 10_000;
 
 /// The groups of a provider that map to roles of an organization, or to groups of the tenant.
 #[derive(Debug, Clone, Default)]
@@ -51,7 +50,7 @@ impl Provider {
         }
         let lists =
             sources.iter().flat_map(|claims| names.iter().filter_map(|name| claims.groups(name)));
-        let groups: Vec<_> = lists.flatten().take(MAX_GROUPS).collect();
-        mapped.iter().filter(|group| groups.contains(group)).cloned().collect()
+        let groups: HashSet<_> = lists.flatten().collect();
+        mapped.iter().filter(|group| groups.contains(*group)).cloned().collect()
     }
 }
