@@ -32,10 +32,6 @@ pub(crate) const MAX_TOKEN_CLAIMS_BYTES: usize = 8704;
 /// Length that the claims of most tokens do not exceed, in bytes.
 const USUAL_TOKEN_CLAIMS_BYTES: usize = 768;
 
-/// The claims that a longer token loses, in this order. `/userinfo` has them. Of the others, only roles may not fit.
-const OPTIONAL_CLAIMS: [&str; 7] =
-    ["permissions", "groups", "roles", "picture", "name", "given_name", "family_name"];
-
 /// A set of claims.
 ///
 /// Invariant: a claim without a value is omitted, never null or empty, as OpenID Connect Core §5.3.2
@@ -66,22 +62,21 @@ impl Claims {
     ///
     /// Invariant: the claims never exceed the size limit that Janua applies when it verifies a token.
     /// Otherwise a user with many groups would receive a token that `/userinfo` rejects.
+    ///
+    /// Only `permissions` and `groups` make room, because an application can tell that they are incomplete.
     pub fn finish_token(mut self) -> Result<Vec<u8>, OAuthError> {
         let mut json = self.to_json();
-        for name in OPTIONAL_CLAIMS {
-            let excess = json.len().saturating_sub(MAX_TOKEN_CLAIMS_BYTES);
-            if excess == 0 {
-                break;
-            }
-            if name == "groups" {
-                self.cut_groups(excess);
-            } else {
-                self.0.remove(name);
-            }
+        if json.len() > MAX_TOKEN_CLAIMS_BYTES {
+            self.0.remove("permissions");
+            self.cut_groups(self.to_json().len().saturating_sub(MAX_TOKEN_CLAIMS_BYTES));
             json = self.to_json();
         }
         if json.len() > MAX_TOKEN_CLAIMS_BYTES {
-            let description = "The roles do not fit into a token; remove some, or limit them with roleClaims.visibleRoles of the client";
+            let largest = self.0.iter().max_by_key(|(_, value)| value.to_string().len());
+            let description = format!(
+                "The claims do not fit into a token, and the largest is {}; request fewer scopes, or limit the roles with roleClaims.visibleRoles of the client",
+                largest.map_or("", |(name, _)| name.as_str())
+            );
             return Err(OAuthError::new(ErrorCode::InvalidScope, description));
         }
         Ok(json)
@@ -95,6 +90,9 @@ impl Claims {
     }
 
     fn cut_groups(&mut self, excess: usize) {
+        if excess == 0 {
+            return;
+        }
         let mut excess = excess + r#","groups_overage":true"#.len();
         let groups = self.0.get_mut("groups").and_then(Value::as_array_mut);
         let Some(groups) = groups.filter(|groups| !groups.is_empty()) else { return };

@@ -36,6 +36,15 @@ pub(crate) fn to_text(value: Value) -> String {
     }
 }
 
+/// Rejects results in which a claim exceeds a limit.
+///
+/// Invariant: an application receives each value whole, or no login. Otherwise a user with many groups would pass a rule
+/// that excludes one of them.
+fn require_complete(results: &ClaimResults) -> Result<(), RequestError> {
+    let rule = "is too large for this login; shorten its values or its expression";
+    results.exceeding_limit().next().map_or(Ok(()), |name| Err(RequestError::field(name, rule)))
+}
+
 /// The inputs that follow from a client alone.
 pub(crate) fn client_inputs(client: &Client) -> ClaimInputs<'_> {
     let roles = client.settings.role_claims.as_ref();
@@ -121,6 +130,7 @@ impl Provider {
             added.results =
                 Box::pin(CustomClaims::of(&self.tenant).build(&lists, &parties.inputs(nonce)))
                     .await?;
+            require_complete(&added.results)?;
         }
         if let Some(option) = &settings.role_claims {
             added.roles = Box::pin(self.token_roles(option, parties)).await?;

@@ -69,8 +69,8 @@ pub use self::access_token::claimed_client;
 pub use self::approvals::IdTokenHint;
 pub use self::authentication::{ASSERTION_TYPES, Credentials};
 pub use self::authorization::{
-    AccountAction, ActionRequest, AuthorizationRequest, Callback, CodeRequest, LoginRequirements,
-    Pending, Prompt, ResponseMode, Step, Target,
+    AccountAction, ActionRequest, AuthorizationRequest, Callback, CodeRequest, Completion,
+    LoginRequirements, Pending, Prompt, ResponseMode, Step, Target,
 };
 pub use self::claims::{ACR_MFA, ACR_SINGLE, CLAIMS};
 pub use self::client_metadata::ClientMetadata;

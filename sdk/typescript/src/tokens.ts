@@ -22,6 +22,8 @@ export interface AccessTokenClaims {
   permissions?: string[];
   /** Set if the identity provider of `org` has signed in a guest. The token proves nothing outside `org`. */
   restricted?: true;
+  /** Set if a custom claim is absent because it is too large. */
+  claims_overage?: true;
   /** The party that acts for the user: a client after a token exchange, or an impersonator. */
   act?: { sub: string; act?: AccessTokenClaims['act'] };
   /** Methods of the login (RFC 8176). */

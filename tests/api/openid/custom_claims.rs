@@ -127,6 +127,7 @@ async fn user_input_displaces_no_claim_and_an_organization_receives_no_groups() 
     let login = node.api.post("/auth/login", login).await.expect_ok(200);
     let token = login.data()["session"]["accessToken"].as_str().expect("a token");
     assert_eq!(pick(&part(token, 1), "bio groups sees"), json!(["-", ["a,b"], [false, null]]));
+    assert_eq!(part(token, 1)["claims_overage"], true);
     answer(node.api.request(Method::GET, "/users/me").bearer_auth(token)).await.expect_ok(200);
     let tenant = node.manage(Method::GET, "/tenant", Value::Null).await;
     let shown = &tenant.data()["settings"]["tokens"]["claims"];
@@ -140,10 +141,38 @@ async fn user_input_displaces_no_claim_and_an_organization_receives_no_groups() 
     let acme = create("/organizations", json!({ "name": "Acme" })).await;
     let members = format!("/organizations/{acme}/members");
     node.manage(Method::POST, &members, json!({ "userId": user })).await.expect_ok(201);
-    let client =
-        OAuthClient::create(&node, json!({ "organizationId": acme, "claims": claims })).await;
+    let fields = json!({ "organizationId": acme, "claims": [claim("groups", "user.groups")] });
+    let client = OAuthClient::create(&node, fields).await;
     let mut browser = Visitor::open(&node, "/ui/sign-in").await;
     browser.post_form("/ui/sign-in", &[("email", "ada@example.com"), ("password", PASSWORD)]).await;
     let tokens = client.tokens(&mut browser, "openid").await;
     assert_eq!(part(tokens.member("id_token"), 1)["groups"], json!([]));
+}
+
+#[tokio::test]
+async fn a_claim_that_does_not_fit_refuses_the_tokens_of_the_provider() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let claims = json!([claim("bans", "user.appMetadata.bans")]);
+    let client = OAuthClient::create(&node, json!({ "claims": claims })).await;
+    let mut browser = node.signed_in(&alice).await;
+    let ban = async |count: usize| {
+        let fields = json!({ "appMetadata": { "bans": vec!["a".repeat(100); count] } });
+        node.manage(Method::PATCH, &format!("/users/{}", alice.id), fields).await.expect_ok(200);
+    };
+    ban(30).await;
+    let tokens = client.tokens(&mut browser, "openid").await;
+    let access = tokens.member("access_token");
+    assert_eq!(part(access, 1)["bans"].as_array().map(Vec::len), Some(30));
+
+    ban(50).await;
+    let code = client.code(&mut browser, &[("scope", "openid")]).await;
+    for refused in [
+        answer(client.redemption(&code)).await,
+        client.userinfo(access).await,
+        client.post("introspect", &[("token", access)]).await,
+    ] {
+        assert!(refused.text.contains("bans: is too large"), "{}", refused.text);
+        refused.expect_oauth_error(400, "invalid_request");
+    }
 }

@@ -124,7 +124,7 @@ async fn identity_headers_are_validated_encoded_and_bounded() {
     for number in 0..8 {
         group_of(&node, &format!("{number}{}!", "é".repeat(60)), &ada).await;
     }
-    assert!(site.check("/", &cookie, &[]).await.header("remote-groups").ends_with('!'));
+    site.check("/", &cookie, &[]).await.expect_error(403, "identity_too_large");
     let filter = json!([{ "name": "groups", "value": "user.groups.filter(g, g == 'admins')" }]);
     change(&node, &site, json!({ "claims": filter })).await.expect_ok(200);
     assert_eq!(site.check("/", &cookie, &[]).await.header("remote-groups"), "admins");
@@ -144,6 +144,50 @@ async fn identity_headers_are_validated_encoded_and_bounded() {
         change(&node, &site, json!({ "forwardAuth": invalid })).await.expect_http(400);
     }
     change(&node, &site, json!({ "firstParty": false })).await.expect_http(400);
+}
+
+#[tokio::test]
+async fn a_header_arrives_whole_or_the_request_is_refused_with_its_name() {
+    let node = Node::start().await;
+    let ada = node.register_verified("ada").await;
+    let name = "語".repeat(40);
+    ada.session
+        .put("/users/me", json!({ "firstName": name, "lastName": name }))
+        .await
+        .expect_ok(200);
+    let site = ProxiedSite::create(&node, json!({})).await;
+    let cookie = site.log_in(&mut node.signed_in(&ada).await).await;
+    let expect_refusal = async |header: &str| {
+        for accepted in ["application/json", "text/html"] {
+            let refused = site.check("/", &cookie, &[("Accept", accepted)]).await.expect_http(403);
+            assert!(refused.text.contains(&format!("The header {header} is")), "{}", refused.text);
+        }
+    };
+    let mut names = Vec::new();
+    for (count, fits) in [(30, true), (71, false), (110, false)] {
+        for number in names.len()..count {
+            names.push(format!("{number:040}"));
+            group_of(&node, &names[number], &ada).await;
+        }
+        if fits {
+            let passed = site.check("/", &cookie, &[]).await.expect_http(200);
+            assert_eq!(passed.header("remote-groups"), names.join(","));
+            assert_eq!(passed.header("remote-name").len(), 2 * 40 * 9 + 1);
+        } else {
+            expect_refusal("remote-groups").await;
+        }
+    }
+
+    change(&node, &site, json!({ "deniedScopes": ["groups"] })).await.expect_ok(200);
+    assert_eq!(site.check("/", &cookie, &[]).await.expect_http(200).headers["remote-groups"], "");
+    let own = json!({ "forwardAuth": { "headers": { "X-Teams": "user.groups" } } });
+    change(&node, &site, own).await.expect_ok(200);
+    expect_refusal("x-teams").await;
+    let claims = json!([{ "name": "groups", "value": "user.groups" }]);
+    change(&node, &site, json!({ "claims": claims, "forwardAuth": { "headers": {} } }))
+        .await
+        .expect_ok(200);
+    expect_refusal("remote-groups").await;
 }
 
 #[tokio::test]

@@ -122,8 +122,18 @@ impl AuthorizationRequest {
     }
 }
 
+/// The end of a request that has met all conditions.
+pub enum Completion {
+    /// The client receives this code or `SAMLResponse`.
+    Response(Secret),
+    /// The device may fetch its tokens.
+    DeviceApproved,
+    /// The user has no complete assertion. The page of this step says why.
+    Refused(Step),
+}
+
 impl Provider {
-    /// Completes a request. Returns the code or the `SAMLResponse`; `None` for a device, and without a NameID.
+    /// Completes a request.
     /// `has_consented` is true if the user has just pressed the button of the consent page.
     pub async fn authorize(
         &self,
@@ -133,7 +143,7 @@ impl Provider {
         client: &Client,
         organization: Option<OrganizationId>,
         has_consented: bool,
-    ) -> Result<Option<Secret>, OAuthError> {
+    ) -> Result<Completion, OAuthError> {
         let context = &context.by(caller);
         let approval = Approval {
             client: client.into(),
@@ -145,16 +155,18 @@ impl Provider {
             max_grants: self.shared.options.grants_per_user,
         };
         let result = match &request.target {
-            Target::Code(code) => self.issue_code(context, approval, code).await.map(Some),
+            Target::Code(code) => {
+                self.issue_code(context, approval, code).await.map(Completion::Response)
+            }
             Target::Saml(target) => {
                 let issued =
                     self.issue_assertion(context, client, approval, &caller.active.session, target);
-                Box::pin(issued).await.map(|response| response.as_deref().map(Secret::given))
+                Box::pin(issued).await
             }
             Target::Device { user_code } => {
                 let decide =
                     DecideDevice { user_code: user_code.clone(), approval: Some(approval) };
-                self.tenant.propose(context, decide).await.map(|()| None)
+                self.tenant.propose(context, decide).await.map(|()| Completion::DeviceApproved)
             }
         };
         result.map_err(|error| match error {

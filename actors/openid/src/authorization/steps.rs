@@ -34,6 +34,8 @@ pub enum Step {
     ConsentBeforeError(OAuthError),
     /// The user lacks the value by which a SAML application identifies users.
     MissingNameId,
+    /// The SAML attribute with this name is too large, or has a character that XML cannot carry.
+    UnsendableAttribute(String),
     /// No page is necessary.
     Ready(Option<OrganizationId>),
 }
@@ -43,7 +45,9 @@ impl Step {
     pub fn error_without_page(&self) -> Option<OAuthError> {
         let (code, reason) = match self {
             Self::Ready(_) => return None,
-            Self::Access(AccessStep::Denied(_)) | Self::MissingNameId => {
+            Self::Access(AccessStep::Denied(_))
+            | Self::MissingNameId
+            | Self::UnsendableAttribute(_) => {
                 return Some(OAuthError::new(
                     ErrorCode::AccessDenied,
                     "The user has no access to this client",

@@ -2,33 +2,36 @@
 //!
 //! Invariant: every identity header is sent, even if it is empty. If one were missing, some proxies would
 //! pass the visitor's own header of that name on to the application.
+//!
+//! Invariant: every value is sent whole, or the request is refused. Otherwise a user with many groups would
+//! pass a rule of the application that excludes one of them.
 
 use http::HeaderName;
 use janua_actors::error::RequestError;
-use janua_actors::tokens::custom_claims::CustomClaims;
-use janua_openid_state::{UserClaims, scopes};
+use janua_actors::tokens::custom_claims::{ClaimResults, CustomClaims};
+use janua_openid_state::{Groups, UserClaims, scopes};
 use janua_state::identity::tenants::claims::ClaimDefinition;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde_json::{Map, Value};
 
-use super::{ProxiedSite, SCOPES};
+use super::{ProxiedSite, SCOPES, VisitorCheck};
 use crate::custom_claims::{TokenParties, to_text};
+
+const USERNAME: &str = "remote-username";
+const GROUPS: &str = "remote-groups";
 
 /// The headers of every client.
 static STANDARD: [HeaderName; 6] = [
     HeaderName::from_static("remote-user"),
-    HeaderName::from_static("remote-username"),
+    HeaderName::from_static(USERNAME),
     HeaderName::from_static("remote-email"),
     HeaderName::from_static("remote-name"),
-    HeaderName::from_static("remote-groups"),
+    HeaderName::from_static(GROUPS),
     HeaderName::from_static("remote-impersonator"),
 ];
 
 /// Maximum size of all identity headers. With the common headers, a response then has at most 3 KiB.
 const MAX_BYTES: usize = 2300;
-
-/// Maximum size of `Remote-Name`, which the user chooses.
-const MAX_NAME_BYTES: usize = 600;
 
 /// The characters that are encoded in a text, besides those outside ASCII.
 const IN_TEXT: &AsciiSet = &CONTROLS.add(b'%');
@@ -43,33 +46,26 @@ fn encode(text: &str, characters: &'static AsciiSet) -> String {
     utf8_percent_encode(text, characters).to_string()
 }
 
-/// Joins the first encoded parts that fit into `max` bytes, and subtracts them from the room.
-fn fit(
-    room: &mut usize,
-    max: usize,
-    parts: impl IntoIterator<Item = String>,
-    separator: &str,
-) -> String {
-    let mut joined = String::new();
-    for part in parts {
-        let separator = if joined.is_empty() { "" } else { separator };
-        if joined.len() + separator.len() + part.len() > max.min(*room) {
-            break;
+/// Encodes a result. The items of a list are joined by commas, and `null` is empty.
+fn encode_result(value: Option<Value>) -> String {
+    match value {
+        None => String::new(),
+        Some(Value::Array(all)) => {
+            all.into_iter().map(|it| encode(&to_text(it), IN_ITEM)).collect::<Vec<_>>().join(",")
         }
-        joined.extend([separator, &part]);
+        Some(one) => encode(&to_text(one), IN_TEXT),
     }
-    *room -= joined.len();
-    joined
 }
 
-/// The encoded parts of a result: one for each item of a list, and none for `null`.
-fn encode_result(value: Option<Value>) -> Vec<String> {
-    match value {
-        None => Vec::new(),
-        Some(Value::Array(all)) => {
-            all.into_iter().map(|it| encode(&to_text(it), IN_ITEM)).collect()
+/// Accepts a request if its headers fit. Otherwise it names the largest one.
+fn accept_if_fitting(headers: IdentityHeaders) -> VisitorCheck {
+    let size =
+        |(name, value): &(HeaderName, String)| name.as_str().len() + ": \r\n".len() + value.len();
+    match headers.iter().max_by_key(|header| size(header)) {
+        Some((name, _)) if headers.iter().map(size).sum::<usize>() > MAX_BYTES => {
+            VisitorCheck::TooLarge(name.to_string())
         }
-        Some(one) => vec![encode(&to_text(one), IN_TEXT)],
+        _ => VisitorCheck::Accepted(headers),
     }
 }
 
@@ -86,11 +82,12 @@ impl ProxiedSite {
         self.header_names().any(|name| name.bytes().map(fold).eq(sent.as_str().bytes().map(fold)))
     }
 
-    pub(super) async fn headers(
+    /// Returns the result for an admitted user: the headers, or the name of one that does not fit.
+    pub(super) async fn identify(
         &self,
         user: &UserClaims,
-        groups: &[String],
-    ) -> Result<IdentityHeaders, RequestError> {
+        groups: Groups,
+    ) -> Result<VisitorCheck, RequestError> {
         let profile = &user.profile;
         let client = &self.client.settings;
         let allows = |scope: &str| !self.client.is_denied_scope(scope);
@@ -105,43 +102,53 @@ impl ProxiedSite {
         if has_claims || !self.settings.headers.is_empty() {
             let claims = if has_claims { client.claims.as_slice() } else { &[] };
             let name = username.clone().unwrap_or_default();
-            values = Box::pin(self.evaluate(user, name, claims)).await?;
+            let results = Box::pin(self.evaluate(user, name, claims)).await?;
+            if let Some(header) = results.exceeding_limit().find_map(|name| self.header_of(name)) {
+                return Ok(VisitorCheck::TooLarge(header.to_ascii_lowercase()));
+            }
+            results.add_to(&mut values, None);
         }
         let groups = if replaces("groups") {
             encode_result(values.remove("groups"))
+        } else if groups.has_overage {
+            return Ok(VisitorCheck::TooLarge(GROUPS.into()));
         } else {
             // The values of the claim are encoded, except for the characters outside ASCII.
-            groups.iter().map(|name| encode(name, CONTROLS)).collect()
+            encode(&groups.values.join(","), CONTROLS)
         };
         if replaces("preferred_username") {
             username = values.remove("preferred_username").map(to_text).filter(is_proven);
         }
 
-        let names: usize = self.header_names().map(|name| name.len() + ": \r\n".len()).sum();
-        let room = &mut MAX_BYTES.saturating_sub(names);
-        let id = profile.id.to_string();
-        let actor = user.impersonation.as_ref();
-        let [id, actor, username, email] = [
-            Some(id.as_str()),
-            actor.map(|(actor, _)| actor.as_str()),
-            username.as_deref(),
-            (profile.email_verified && allows(scopes::EMAIL)).then_some(email),
-        ]
-        .map(|text| fit(room, MAX_BYTES, text.map(|text| encode(text, IN_TEXT)), ""));
-        let mut headers = Vec::with_capacity(STANDARD.len() + self.settings.headers.len());
-        for name in self.settings.headers.keys() {
-            let items = encode_result(values.remove(name));
-            let name = HeaderName::try_from(name.as_str())
-                .map_err(|_| RequestError::unavailable("a stored header has an invalid name"))?;
-            headers.push((name, fit(room, MAX_BYTES, items, ",")));
-        }
         let parts = [&profile.first_name, &profile.last_name].into_iter().flatten();
         let parts = parts.filter(|_| allows(scopes::PROFILE));
-        let parts = parts.map(|part| part.trim()).filter(|part| !part.is_empty());
-        let name = fit(room, MAX_NAME_BYTES, parts.map(|part| encode(part, IN_TEXT)), " ");
-        let groups = fit(room, MAX_BYTES, groups, ",");
+        let parts: Vec<_> = parts.map(|part| part.trim()).filter(|part| !part.is_empty()).collect();
+        let [id, username, email, name, actor] = [
+            Some(profile.id.to_string().as_str()),
+            username.as_deref(),
+            (profile.email_verified && allows(scopes::EMAIL)).then_some(email),
+            Some(parts.join(" ").as_str()),
+            user.impersonation.as_ref().map(|(actor, _)| actor.as_str()),
+        ]
+        .map(|text| encode(text.unwrap_or_default(), IN_TEXT));
+        let mut headers = Vec::with_capacity(STANDARD.len() + self.settings.headers.len());
         headers.extend(STANDARD.iter().cloned().zip([id, username, email, name, groups, actor]));
-        Ok(headers)
+        for name in self.settings.headers.keys() {
+            let value = encode_result(values.remove(name));
+            let name = HeaderName::try_from(name.as_str())
+                .map_err(|_| RequestError::unavailable("a stored header has an invalid name"))?;
+            headers.push((name, value));
+        }
+        Ok(accept_if_fitting(headers))
+    }
+
+    /// The header that carries the result of an expression, if there is one.
+    fn header_of<'a>(&self, name: &'a str) -> Option<&'a str> {
+        match name {
+            "groups" => Some(GROUPS),
+            "preferred_username" => Some(USERNAME),
+            _ => self.settings.headers.contains_key(name).then_some(name),
+        }
     }
 
     /// Evaluates some claims of the client, and its own headers. A failed expression has no value.
@@ -150,7 +157,7 @@ impl ProxiedSite {
         user: &UserClaims,
         username: String,
         claims: &[ClaimDefinition],
-    ) -> Result<Map<String, Value>, RequestError> {
+    ) -> Result<ClaimResults, RequestError> {
         let define = |(name, value): (&String, &String)| ClaimDefinition::new(name, value);
         let headers: Vec<_> = self.settings.headers.iter().map(define).collect();
         // The user can change the scopes of the authorization request, so those do not count.
@@ -168,9 +175,6 @@ impl ProxiedSite {
         // The two lists need different places in the cache.
         let owner = *self.client.id.as_bytes();
         let lists = [(owner, claims), (owner.map(|byte| !byte), headers.as_slice())];
-        let results = CustomClaims::of(&self.provider.tenant).build(&lists, &inputs).await?;
-        let mut values = Map::new();
-        results.add_to(&mut values, None);
-        Ok(values)
+        CustomClaims::of(&self.provider.tenant).build(&lists, &inputs).await
     }
 }

@@ -16,7 +16,7 @@ use janua_actors::session::Usage;
 use janua_base::refresh_token::RefreshToken;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_openid_state::{
-    Client, Denial, EndRejectedFamily, Family, ForwardAuth, GroupLimits, Verdict, scopes,
+    Client, Denial, EndRejectedFamily, Family, ForwardAuth, GroupLimits, Groups, Verdict, scopes,
 };
 use janua_state::identity::organizations::Timeouts;
 use janua_state::identity::sessions::{RecordVisit, Session};
@@ -39,6 +39,8 @@ pub struct ProxiedSite {
 /// The result of the check of a cookie or an access key.
 pub enum VisitorCheck {
     Accepted(IdentityHeaders),
+    /// The user is admitted, but the identity header with this name does not fit.
+    TooLarge(String),
     /// The access rule denies the login.
     Denied,
     /// The family has ended for another reason, or the key is invalid.
@@ -86,9 +88,9 @@ impl ProxiedSite {
                 let live = family.live_at(view, known, address, now)?;
                 let user = live.claims(view, granted.as_slice(), now)?;
                 let groups = if self.client.is_denied_scope(scopes::GROUPS) {
-                    Vec::new()
+                    Groups::default()
                 } else {
-                    live.groups(view, GroupLimits::TOKEN, now)?.values
+                    live.groups(view, GroupLimits::TOKEN, now)?
                 };
                 let is_outdated = live.timeouts.needs_activity(&live.session, &live.user, now);
                 Ok((live.timeouts, live.session, is_outdated, user, groups))
@@ -97,7 +99,7 @@ impl ProxiedSite {
                 checked.await?
             {
                 return match self.record_activity(&session, &timeouts, is_outdated).await {
-                    Ok(()) => self.headers(&user, &groups).await.map(VisitorCheck::Accepted),
+                    Ok(()) => self.identify(&user, groups).await,
                     Err(RequestError::Rejected(..)) => Ok(VisitorCheck::Ended),
                     Err(error) => Err(error),
                 };
@@ -125,8 +127,8 @@ impl ProxiedSite {
     ) -> Result<VisitorCheck, RequestError> {
         let now = self.provider.now();
         match self.provider.check(|view| self.client.user_of_key(view, key, address, now)).await? {
-            Verdict::Accepted((user, groups)) => {
-                self.headers(&user, &groups).await.map(VisitorCheck::Accepted)
+            Verdict::Accepted((user, values)) => {
+                self.identify(&user, Groups { values, has_overage: false }).await
             }
             Verdict::Denied(Denial::Refused) => Ok(VisitorCheck::Denied),
             Verdict::Denied(_) => Ok(VisitorCheck::Ended),

@@ -5,6 +5,7 @@ use std::time::Duration;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_actors::tokens::custom_claims::{ClaimInputs, ClaimResults, CustomClaims};
+use janua_base::secret::Secret;
 use janua_openid_state::{Approval, AttributeFormat, Client, IssueAssertion, NameIdFormat, Saml};
 use janua_saml::identity_provider::{Assertion, Attribute};
 use janua_saml::{Certificate, is_xml_text};
@@ -15,10 +16,10 @@ use janua_state::identity::users::User;
 use serde_json::Value;
 
 use super::{SamlTarget, SessionIndex, context};
-use crate::Provider;
 use crate::custom_claims::{client_inputs, to_text};
 use crate::saml_certificates::{unavailable, unreadable};
 use crate::saml_metadata::format_of;
+use crate::{Completion, Provider, Step};
 
 /// Maximum size of all attributes, as JSON.
 const MAX_ATTRIBUTE_BYTES: usize = 64 * 1024;
@@ -27,7 +28,7 @@ const MAX_ATTRIBUTE_BYTES: usize = 64 * 1024;
 const SESSION_TTL: Duration = Duration::from_secs(24 * 3600);
 
 impl Provider {
-    /// Returns the signed `SAMLResponse` for the current session; `None` if the user lacks the value of the NameID.
+    /// Returns the signed `SAMLResponse` for the current session, if the user has a NameID and all attributes can be sent.
     ///
     /// Invariant: the assertion is signed only after `IssueAssertion` has admitted the user. Otherwise a user
     /// whom the access rule denies could make the node compute RSA signatures, and a valid assertion would
@@ -39,7 +40,7 @@ impl Provider {
         approval: Approval,
         session: &Session,
         target: &SamlTarget,
-    ) -> Result<Option<String>, RequestError> {
+    ) -> Result<Completion, RequestError> {
         let saml = client.settings.saml.as_ref().ok_or(Rejection::NotFound)?;
         let organization = client.settings.organization;
         let grants = self.grants_in(organization, session.user).await?;
@@ -52,7 +53,12 @@ impl Provider {
         };
         let (results, assertion) = self.draft_assertion(client, saml, inputs).await?;
         CustomClaims::of(&self.tenant).record_failures(&results).await;
-        let Some(assertion) = assertion else { return Ok(None) };
+        if let Some(name) = unsendable(&results, assertion.as_ref()) {
+            return Ok(Completion::Refused(Step::UnsendableAttribute(name.into())));
+        }
+        let Some(assertion) = assertion else {
+            return Ok(Completion::Refused(Step::MissingNameId));
+        };
         let assertion = Assertion {
             authenticated_at: session.auth_time,
             session_index: SessionIndex::of(client.id, session.id).to_string(),
@@ -68,7 +74,7 @@ impl Provider {
         let response = self.response_to(target);
         let sign = move || response.login_field(&assertion, &signer, recipient.as_ref());
         let signed = self.run_in_saml_pool(sign).await?;
-        signed.map(Some).map_err(unavailable)
+        Ok(Completion::Response(Secret::given(&signed.map_err(unavailable)?)))
     }
 
     /// Returns the results of the expressions, and the unsigned XML if the user has a NameID. It records nothing.
@@ -79,6 +85,10 @@ impl Provider {
         inputs: ClaimInputs<'_>,
     ) -> Result<(ClaimResults, Option<String>), RequestError> {
         let (results, assertion) = self.draft_assertion(client, saml, inputs).await?;
+        if let Some(name) = unsendable(&results, assertion.as_ref()) {
+            let rule = "is too large for this user, or has a character that XML cannot carry";
+            return Err(RequestError::field(name, rule));
+        }
         let response = self.new_response(saml.acs_urls.first().cloned().unwrap_or_default(), None);
         Ok((results, assertion.map(|assertion| response.assertion_xml(&assertion))))
     }
@@ -137,6 +147,16 @@ impl Provider {
         });
         Ok((results, assertion))
     }
+}
+
+/// The name of an attribute that is too large, or has a character that XML cannot carry.
+///
+/// Invariant: no assertion leaves without such an attribute. Otherwise a user with many groups would pass a rule of the
+/// application that excludes one of them.
+fn unsendable<'a>(results: &'a ClaimResults, assertion: Option<&'a Assertion>) -> Option<&'a str> {
+    let mut attributes = assertion.into_iter().flat_map(|assertion| &assertion.attributes);
+    let invalid = attributes.find(|it| !it.values.iter().all(|text| is_xml_text(text)));
+    results.exceeding_limit().next().or(invalid.map(|it| it.name.as_str()))
 }
 
 /// The expressions of an application. That of the NameID is the first, so no attribute displaces it.

@@ -27,9 +27,24 @@ pub const MAX_OUTPUT_BYTES: usize = 4096 - "{".len();
 /// Maximum cost of all of them. They run on a thread that other tenants share.
 const MAX_TOTAL_STEPS: u64 = 4 * MAX_STEPS;
 
-/// Evaluated claims, each with its value or the message of its error.
+/// Evaluated claims, each with its value or its error.
 #[derive(Default)]
-pub struct ClaimResults(Vec<(Arc<CompiledClaim>, Result<Json, String>)>);
+pub struct ClaimResults(Vec<(Arc<CompiledClaim>, Result<Json, ClaimError>)>);
+
+/// The reason for which a claim has no value.
+#[derive(Clone)]
+struct ClaimError {
+    message: String,
+    /// True if the value is too large or takes too many steps, although the expression may be right.
+    exceeds_limit: bool,
+}
+
+impl From<EvaluationError> for ClaimError {
+    fn from(error: EvaluationError) -> Self {
+        let exceeds_limit = matches!(error, EvaluationError::Size | EvaluationError::Steps);
+        Self { message: error.to_string(), exceeds_limit }
+    }
+}
 
 impl ClaimResults {
     /// Adds the claims of one target, or all of them.
@@ -55,11 +70,23 @@ impl ClaimResults {
         }
     }
 
-    /// Returns all claims that have a value.
+    /// Returns the claims of a session token: all that have a value, and `claims_overage` if one exceeds a limit.
+    ///
+    /// Decision: such a token is marked, and not refused. Otherwise large metadata of a user, or of any of their
+    /// organizations, would keep the user from the account in which they could repair it.
     pub(crate) fn values(&self) -> Map<String, Json> {
         let mut values = Map::new();
         self.add_to(&mut values, None);
+        if self.exceeding_limit().next().is_some() {
+            values.insert("claims_overage".into(), true.into());
+        }
         values
+    }
+
+    /// The names of the claims that have no value because they exceed a limit.
+    pub fn exceeding_limit(&self) -> impl Iterator<Item = &str> {
+        let exceeding = self.0.iter().filter(|(_, it)| matches!(it, Err(it) if it.exceeds_limit));
+        exceeding.map(|(claim, _)| claim.definition.name.as_str())
     }
 
     /// Returns one value for each definition, in their order. That of a failed claim is null.
@@ -70,7 +97,7 @@ impl ClaimResults {
     /// The names of the claims that have failed, with their messages.
     pub fn errors(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().filter_map(|(claim, result)| {
-            Some((claim.definition.name.as_str(), result.as_ref().err()?.as_str()))
+            Some((claim.definition.name.as_str(), result.as_ref().err()?.message.as_str()))
         })
     }
 }
@@ -119,7 +146,7 @@ impl<'a> CustomClaims<'a> {
         let node = self.tenant.node();
         let mut failures = Vec::new();
         for (claim, result) in &results.0 {
-            let Err(message) = result else { continue };
+            let Err(ClaimError { message, .. }) = result else { continue };
             dependencies::forbid_reuse();
             metrics::counter!("janua_claim_failures_total").increment(1);
             if claim.admit_report(node.clock.now()) {
@@ -178,11 +205,16 @@ struct ClaimBudget {
 }
 
 impl ClaimBudget {
-    fn evaluate(&mut self, claim: &CompiledClaim, variables: &Variables) -> Result<Json, String> {
-        let expression = claim.expression.as_ref().map_err(ToString::to_string)?;
-        let value = expression.evaluate(variables, &mut self.steps);
-        let json = value.and_then(|value| self.convert(&claim.definition.name, &value));
-        let json = json.map_err(|error| error.to_string())?;
+    fn evaluate(
+        &mut self,
+        claim: &CompiledClaim,
+        variables: &Variables,
+    ) -> Result<Json, ClaimError> {
+        let expression = claim.expression.as_ref();
+        let expression = expression
+            .map_err(|error| ClaimError { message: error.to_string(), exceeds_limit: false })?;
+        let value = expression.evaluate(variables, &mut self.steps)?;
+        let json = self.convert(&claim.definition.name, &value)?;
         Ok(if claim.definition.omits_empty { without_empty(json) } else { json })
     }
 

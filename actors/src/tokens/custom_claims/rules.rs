@@ -12,7 +12,7 @@ pub const MAX_CLAIMS: usize = 30;
 const RESERVED: &str = "iss sub aud exp nbf iat jti auth_time nonce acr amr azp at_hash c_hash \
     s_hash sub_jwk events _claim_names _claim_sources address email_verified phone_number \
     phone_number_verified tid sid org restricted scope client_id cnf act may_act active \
-    token_type groups_overage";
+    token_type groups_overage claims_overage";
 
 /// The claims that only the tokens of the OpenID provider let it replace. The SDKs trust those of a session.
 const RESERVED_IN_SESSIONS: &str = "roles permissions email name given_name family_name \

@@ -11,7 +11,7 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_identity::organizations::steps::OrganizationStep;
 use janua_openid_actors::{
-    AccountAction, AuthorizationRequest, ErrorCode, OAuthError, Provider, Step, Target,
+    AccountAction, AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
 };
 use janua_openid_state::{Client, DecideDevice};
 use janua_pages::hosted_flow::{MAX_PENDING_LENGTH, receiver_of};
@@ -283,17 +283,15 @@ impl Interaction<'_> {
         let request = &self.request;
         let client = &self.client;
         let context = self.call.context();
-        let code = self
+        let completion = self
             .provider
             .authorize(&context, caller, request, client, organization, has_consented)
             .await;
-        match code {
+        match completion {
             Err(error) => self.fail(error).await,
-            Ok(Some(code)) => self.respond(Ok(code)).await,
-            Ok(None) if matches!(self.request.target, Target::Saml(_)) => {
-                self.show_step(Step::MissingNameId).await
-            }
-            Ok(None) => {
+            Ok(Completion::Response(code)) => self.respond(Ok(code)).await,
+            Ok(Completion::Refused(step)) => self.show_step(step).await,
+            Ok(Completion::DeviceApproved) => {
                 let t = &self.page.frame.t.openid;
                 views::result(&self.page, "check", &t.device_done_title, &t.device_done_lead)
             }

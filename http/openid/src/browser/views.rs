@@ -69,7 +69,10 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
     let mut template = Requirement::new(frame, visitor, "/ui/authorize");
     template.exit = Some(Button { name: "action", value: "cancel", label: &frame.t.cancel });
     let name = &interaction.client.settings.name;
-    if matches!(step, Step::Access(AccessStep::Denied(_)) | Step::MissingNameId) {
+    if matches!(
+        step,
+        Step::Access(AccessStep::Denied(_)) | Step::MissingNameId | Step::UnsendableAttribute(_)
+    ) {
         template.exit = Some(Button { name: "decision", value: "deny", label: &t.denied_return });
     }
     match step {
@@ -78,6 +81,10 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
         Step::MissingNameId => {
             template.show_access_step(AccessStep::Denied(DenialCause::Account), name, "");
             template.lead = fill(&t.denied_name_id, "client", name);
+        }
+        Step::UnsendableAttribute(attribute) => {
+            template.show_access_step(AccessStep::Denied(DenialCause::Account), name, "");
+            template.lead = fill(&fill(&t.denied_attribute, "client", name), "name", &attribute);
         }
         _ => return Err(Error::internal("a step of an authorization has no page")),
     }

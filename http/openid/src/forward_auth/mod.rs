@@ -18,7 +18,7 @@ use janua_openid_actors::{IdentityHeaders, LoginState, VisitorCheck};
 use janua_openid_state::ForwardAuth;
 use janua_pages::hosted_flow::parameter;
 
-use self::problem::{DENIED, INVALID_KEY, INVALID_LOGIN, NO_LOGIN};
+use self::problem::{DENIED, INVALID_KEY, INVALID_LOGIN, NO_LOGIN, too_large};
 pub use self::protocol::ForwardAuthProtocol;
 use self::protocol::{ProxyCaller, SiteCookie, access_key, is_at, is_navigation, original_uri};
 use crate::protocol::LIMIT;
@@ -77,6 +77,7 @@ async fn check(call: Call, _: Empty) -> Result<Raw, Error> {
     }
     match checked {
         VisitorCheck::Accepted(identity) => accept(identity),
+        VisitorCheck::TooLarge(header) => Err(too_large(&header)),
         VisitorCheck::Denied if key.is_some() => Err(DENIED.into()),
         VisitorCheck::Ended if key.is_some() => Err(INVALID_KEY.into()),
         // Without its cookie, the browser next reaches the hosted page that offers another account.

@@ -45,6 +45,15 @@ pub(super) const INVALID_LOGIN: Code = Code::Extension(&row(
     "This browser has not started the login; allow cookies, and open the application again",
 ));
 
+/// Creates the error for an identity header that does not fit. Its status is one that nginx passes on.
+pub(super) fn too_large(header: &str) -> Error {
+    const CODE: Code = Code::Extension(&row(StatusCode::FORBIDDEN, "identity_too_large", ""));
+
+    let remedy =
+        "An administrator can shorten it with an expression, or decline it with deniedScopes";
+    Error::new(CODE, format!("The header {header} is too large for this application. {remedy}"))
+}
+
 #[derive(Template)]
 #[template(path = "proxy_problem.html")]
 struct Problem<'a> {

@@ -33,13 +33,13 @@ async fn an_assertion_names_its_parties_and_a_name_adds_no_markup() {
 }
 
 #[tokio::test]
-async fn attributes_have_64_kib_and_those_without_a_usable_value_are_left_out() {
+async fn attributes_without_a_value_are_left_out_and_one_that_cannot_be_sent_refuses_the_login() {
     let mut wiki = Wiki::start(json!({ "attributes": [] })).await;
     assert!(!wiki.log_in().await.contains("AttributeStatement"));
     let long = "x".repeat(15_000);
     wiki.change_user(json!({ "appMetadata": { "long": long, "bell": "\u{7}" } })).await;
-    let mut values = vec!["null", "''", "[]", "user.appMetadata.none", "user.appMetadata.bell"];
-    values.extend(["user.appMetadata.long"; 5]);
+    let mut values = vec!["null", "''", "[]", "user.appMetadata.none"];
+    values.extend(["user.appMetadata.long"; 4]);
     values.push("['a', 7, true]");
     let define = |(at, value)| json!({ "name": format!("a{at}"), "value": value });
     let attributes: Vec<_> = values.into_iter().enumerate().map(define).collect();
@@ -48,6 +48,15 @@ async fn attributes_have_64_kib_and_those_without_a_usable_value_are_left_out() 
     assert_eq!(texts(&xml, VALUE), ["long", "long", "long", "long", "a", "7", "true"]);
     assert_eq!(texts(&xml, "saml:Attribute").len(), 6);
     assert_eq!(values_of(&xml, "a2"), Some(Vec::new()), "an empty list");
+
+    for value in ["user.appMetadata.long", "['a', user.appMetadata.bell]"] {
+        let mut attributes = attributes.clone();
+        attributes.push(json!({ "name": "further", "value": value }));
+        wiki.change(json!({ "saml": { "attributes": attributes } })).await;
+        wiki.tab.request_login("").await;
+        let page = &wiki.tab.0.page.text;
+        assert!(page.contains("The attribute further") && !page.contains("SAMLResponse"), "{page}");
+    }
 }
 
 #[tokio::test]
