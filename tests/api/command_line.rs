@@ -230,7 +230,7 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
     let job = "client create Job --auth-method federated_jwt --grant-type client_credentials";
     for (line, field, expected) in [
         (
-            "client create Blog --forward-auth https://blog.example/",
+            "client create Blog --forward-auth https://blog.example/ --allow-everybody",
             "/forwardAuth/origin",
             json!("https://blog.example"),
         ),
@@ -279,6 +279,7 @@ async fn groups_organizations_clients_and_hooks_are_managed_by_their_names() {
         ("group get op", 1, "has no group op"),
         ("client update wiki acess.mfa=optional", 1, "acess is not known"),
         ("client update wiki", 2, "KEY=VALUE"),
+        ("client create Docs --forward-auth https://docs.example", 2, "--allow-everybody"),
         ("organization update corp mfaRequired=true", 2, "settings.mfaRequired"),
         ("hook test login", 1, "the hook has failed"),
     ] {

@@ -351,7 +351,9 @@ async fn a_saml_application_keeps_its_provider_through_a_move_a_copy_and_a_resto
     let email = "alice@example.com";
     create("/users", json!({ "email": email, "password": PASSWORD, "emailVerified": true })).await;
     let saml = json!({ "entityId": "wiki", "acsUrls": ["https://wiki.example/acs"] });
-    let wiki = create("/clients", json!({ "name": "Wiki", "saml": saml })).await;
+    let wiki =
+        create("/clients", json!({ "name": "Wiki", "access": { "allow": null }, "saml": saml }))
+            .await;
     // The result has the values that an application pins.
     let sign_in = async |api: &Api, tenant| {
         let mut browser = Visitor::of(api, &format!("/ui/sign-in?tenant={tenant}")).await;

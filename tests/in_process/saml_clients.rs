@@ -20,7 +20,8 @@ fn certificate_of(pair: &str) -> &str {
 }
 
 fn wiki() -> Value {
-    json!({ "name": "Wiki", "clientId": "wiki", "saml": { "entityId": "urn:wiki", "acsUrls": [ACS] } })
+    let saml = json!({ "entityId": "urn:wiki", "acsUrls": [ACS] });
+    json!({ "name": "Wiki", "clientId": "wiki", "saml": saml, "access": { "allow": null } })
 }
 
 async fn call(server: &TestServer, method: &str, path: &str, body: Value) -> TestResponse {
@@ -66,7 +67,7 @@ async fn a_saml_client_shows_the_values_of_its_provider_and_a_change_keeps_omitt
     let other = json!({ "name": "Job", "clientId": "job", "grantTypes": [] });
     manage(&server, "POST", "/clients", other).await;
     expect_invalid(&call(&server, "PATCH", "/clients/job", json!({ "saml": saml })).await, "saml");
-    let twin = json!({ "name": "Twin", "saml": saml });
+    let twin = json!({ "name": "Twin", "access": { "allow": null }, "saml": saml });
     call(&server, "POST", "/clients", twin).await.expect_error(409, "identifier_taken");
 
     for endpoint in ["token", "par", "device_authorization", "revoke", "introspect"] {
@@ -129,7 +130,7 @@ async fn a_document_creates_a_client_from_metadata_and_its_dry_run_stores_no_cer
         </SPSSODescriptor></EntityDescriptor>"#
     );
     let saml = json!({ "metadataXml": xml, "sloUrl": ACS });
-    let document = json!({ "clients": { "wiki": { "name": "Wiki", "saml": saml } } });
+    let document = json!({ "clients": { "wiki": { "name": "Wiki", "access": { "allow": null }, "saml": saml } } });
     manage(&server, "PUT", "/tenant/configuration?dryRun=true", document.clone()).await;
     assert_eq!(read(&server, CERTIFICATES).await["certificates"], json!([]));
     manage(&server, "PUT", "/tenant/configuration", document.clone()).await;

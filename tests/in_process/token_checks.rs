@@ -140,7 +140,7 @@ impl Scene {
         let key = json!({ "name": "CI", "organizationId": organization["id"], "permissions": ["content:read"], "expiresAt": KEY_EXPIRY });
         let key = create("/users/me/access-keys", key).await;
 
-        let client = json!({ "name": "Notes", "redirectUris": [BACK], "firstParty": true, "requireVerifiedEmail": false, "forwardAuth": { "origin": "https://app.example" } });
+        let client = json!({ "name": "Notes", "redirectUris": [BACK], "firstParty": true, "requireVerifiedEmail": false, "forwardAuth": { "origin": "https://app.example" }, "access": { "allow": null } });
         let client = manage(&server, "POST", "/clients", client).await;
         let id = text(&client["id"]);
         let cookies = server.sign_in("alice@example.com").await;

@@ -184,7 +184,14 @@ async fn the_backups_of_0_3_0_are_refused_before_anything_is_written() {
 async fn the_export_of_0_3_0_is_imported_by_the_commands_of_the_page() {
     let fixture = Fixture::read(fixtures().join(OBSOLETE));
     let page = fs::read_to_string(workspace().join(PAGE)).unwrap();
-    let export = fixture.directory.join("export");
+    let original = fixture.directory.join("export");
+    let directory = tempfile::tempdir().unwrap();
+    let export = directory.path().to_owned();
+    fs::copy(original.join("users.ndjson"), export.join("users.ndjson")).unwrap();
+    let document = fs::read_to_string(original.join("configuration.yaml")).unwrap();
+    assert!(page.contains("`allow: null`"), "the page lacks the step for SAML applications");
+    let document = document.replace("    access:\n", "    access:\n      allow: null\n");
+    fs::write(export.join("configuration.yaml"), document).unwrap();
     let node = Node::start().await;
     let run = async |words: &str| {
         let command = Janua::command(words.split(' ')).within(&export).against(&node);

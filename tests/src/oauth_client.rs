@@ -126,6 +126,9 @@ impl OAuthClient {
             "requireVerifiedEmail": false,
         });
         janua_actors::settings::merge(&mut body, &fields);
+        if body["forwardAuth"].is_object() && body["access"]["allow"].is_null() {
+            body["access"]["allow"] = Value::Null;
+        }
         let created = node.manage(Method::POST, "/clients", body).await.expect_ok(201);
         let secret = created.data()["secret"].as_str().unwrap_or_default().to_owned();
         Self { api: node.api.clone(), id: created.text_of("clientId"), secret }

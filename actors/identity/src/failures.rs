@@ -85,7 +85,9 @@ fn of_connections(view: &View<'_>) -> Result<Vec<DependencyFailure>, StorageErro
 fn name(view: &View<'_>, failure: &DependencyFailure) -> Result<Option<String>, StorageError> {
     match (failure.organization, failure.dependency) {
         (Some(id), _) => Ok(view.get::<Organization>(id)?.map(|organization| organization.name)),
-        (None, Dependency::Ldap | Dependency::EventDelivery) => view.object_name(&failure.id),
+        (None, Dependency::Ldap | Dependency::EventDelivery | Dependency::Application) => {
+            view.object_name(&failure.id)
+        }
         (None, _) => Ok(None),
     }
 }

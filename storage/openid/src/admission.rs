@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::named_enum;
@@ -37,6 +38,9 @@ pub struct AccessRule {
     pub ip_ranges: Vec<String>,
     /// True if the client accepts impersonated sessions.
     pub allows_impersonation: bool,
+    /// True if the client [needs a rule](crate::ClientSettings::needs_rule), and that rule is "every user".
+    #[serde(with = "Since::<4>")]
+    pub is_open_by_choice: bool,
 }
 
 /// The users of a client. One match admits, so empty lists admit nobody.
@@ -174,6 +178,7 @@ impl AccessRule {
         mfa: MfaRule::Optional,
         ip_ranges: Vec::new(),
         allows_impersonation: false,
+        is_open_by_choice: false,
     };
 
     /// The reason for which the rule refuses a login. A missing factor is the last one: the user can add it.

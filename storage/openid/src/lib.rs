@@ -26,6 +26,7 @@ mod groups;
 mod keys;
 mod live_family;
 mod logout;
+mod missing_rules;
 mod pushed;
 mod refresh;
 mod resource;
@@ -171,6 +172,7 @@ pub static CAPABILITY: Capability = Capability {
         review_access: Some(admission_review::AdmissionReview::start),
         end_session: Some(logout::end_session),
         end_membership: Some(family_end::end_membership),
+        list_failures: Some(missing_rules::list),
         application_rules: Some(&sdk::ClientRules),
         ..Callbacks::NONE
     },

@@ -9,6 +9,7 @@ mod forward_auth;
 mod groups;
 mod management;
 mod metadata;
+mod missing_rules;
 mod options;
 mod realm;
 mod rights;

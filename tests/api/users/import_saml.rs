@@ -273,7 +273,7 @@ async fn a_client_whose_protection_cannot_move_admits_nobody() {
     for id in ["signed", "encrypted", "format", "level", "flow", "chosen", "custom"] {
         assert_eq!(clients[id]["access"]["allow"], json!({ "groups": [] }), "{id}");
     }
-    assert!(clients["intact"]["access"].is_null());
+    assert_eq!(clients["intact"]["access"], json!({ "allow": null }));
     assert_eq!(clients["intact"]["saml"]["requireSignedRequests"], true);
     assert!(clients["intact"]["saml"]["encryptionCertificate"].is_string());
 }
@@ -296,7 +296,7 @@ async fn the_key_of_the_realm_is_added_once_and_not_in_a_dry_run() {
 #[tokio::test]
 async fn the_saml_clients_of_a_tenant_keep_their_certificate() {
     let mut node = Node::start().await;
-    let body = json!({ "name": "Chat", "saml": { "entityId": "urn:chat", "acsUrls": [ACS] } });
+    let body = json!({ "name": "Chat", "access": { "allow": null }, "saml": { "entityId": "urn:chat", "acsUrls": [ACS] } });
     node.manage(Method::POST, "/clients", body).await.expect_ok(201);
     for _ in 0..2 {
         let moved = MovedRealm::at(node, realm_with_keys(), &[]).await;

@@ -173,7 +173,7 @@ clients~:
       - {name: App, redirectUris: [*url], secret: *secret}
       - {name: App, redirectUris: [*url], authMethod: private_key_jwt, jwks: *jwks}
       - {name: App, redirectUris: [*url], authMethod: private_key_jwt, jwksUri: https://8.8.8.8/keys%}
-  wiki~: {name: Wiki, forwardAuth: {origin: https://wiki%.example.com, headers~: {X-Role~: "'%'", X-Id~: user.id}}}
+  wiki~: {name: Wiki, access: {allow: {groups: []}}, forwardAuth: {origin: https://wiki%.example.com, headers~: {X-Role~: "'%'", X-Id~: user.id}}}
   shop~:
     name: Shop
     sdk: {origin: https://shop%.example.com, callbackPath~: /callback%}
@@ -184,7 +184,7 @@ clients~:
   payroll~:
     name: Payroll
     subject~: {oneOf: [id, externalId, formerId]}
-    access~: {allow~: {groups~groups: *groups}}
+    access: {allow: {oneOf: [null, {groups~groups: *groups}]}}
     saml:
       entityId: urn:payroll:%
       acsUrls: [https://b%.example.com/acs, https://a.example.com/acs]

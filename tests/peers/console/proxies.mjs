@@ -59,7 +59,7 @@ async function connect(administrator, proxy, origin) {
   await administrator.open('default/applications');
   await administrator.button('Connect application').click();
   await administrator.button('Reverse proxy').click();
-  await administrator.fill(dialog, { Name: proxy, 'Application URL': origin });
+  await administrator.fill(dialog, { Name: proxy, 'Application URL': origin, 'Only selected people': true });
   await administrator.button('Connect', dialog).click();
   await administrator.fill(page, { 'Further headers': `X-Role: '${proxy}' in user.groups ? 'editor' : 'reader'` });
   await administrator.button('Save').click();

@@ -44,9 +44,10 @@ test('the values of the identity provider are known before the application exist
   const before = await shown();
 
   await visitor.button('Connect application').click();
-  await submit('SAML application', { Name: 'Payroll', 'Metadata of the application': METADATA });
+  await submit('SAML application', { Name: 'Payroll', 'Metadata of the application': METADATA, 'Every user': true });
   await visitor.see('Start URL');
-  const { saml } = await stored();
+  const { saml, access } = await stored();
+  assert.equal(access.allow, null);
   assert.deepEqual(saml.acsUrls, ['https://hr.example.com/acs']);
   assert.deepEqual(before, [saml.idpMetadataUrl, saml.idpEntityId, saml.idpSsoUrl, saml.idpCertificate]);
   assert.deepEqual(await shown(), before);
@@ -77,7 +78,8 @@ test('the presets are those of the guide, and the preview shows their assertion'
     await see(text);
     const body = JSON.parse(blocks('json')[index]);
     const saml = { ...body.saml, entityId: `urn:example:${index}`, acsUrls: initial.acsUrls };
-    assert.deepEqual(settings((await api('POST /clients', { name: preset, saml })).saml), settings((await stored()).saml));
+    const created = await api('POST /clients', { name: preset, saml, access: { allow: null } });
+    assert.deepEqual(settings(created.saml), settings((await stored()).saml));
   }
   await submit('Use preset', { Janua: true });
   assert.deepEqual((await api(`GET /clients/${clientId}`)).saml.attributes, initial.attributes);
@@ -102,8 +104,11 @@ test('an application that is entered by hand receives two signing certificates',
   await submit('Add certificate');
   const pems = (await certificates()).map(({ certificate }) => certificate);
   await visitor.button('Connect application').click();
-  await submit('SAML application', { Name: 'Chat', 'Entity ID': 'urn:chat', 'ACS URLs': 'https://chat.example/acs' });
+  const values = { Name: 'Chat', 'Entity ID': 'urn:chat', 'ACS URLs': 'https://chat.example/acs' };
+  await submit('SAML application', { ...values, 'Only selected people': true });
   await visitor.see('Start URL');
+  const [chat] = (await api('GET /clients?search=Chat')).clients;
+  assert.deepEqual(chat.access.allow, { groupIds: [], userIds: [], organizationIds: [] });
   await follow('Settings');
   await visitor.fill(visitor.card('SAML'), { 'Signing certificates': pems.join('\n'), 'Require signed': true });
   await visitor.button('Save', visitor.card('SAML')).click();

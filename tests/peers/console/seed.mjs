@@ -55,6 +55,7 @@ export async function seed(node, slug, mark = (text) => text) {
     claims: [{ name: 'role', value: "'admins' in user.groups ? 'Admin' : 'Viewer'" }],
     name: mark('Wiki'),
     forwardAuth: { origin: 'https://wiki.acme.example' },
+    access: { allow: null },
     redirectUris: ['https://wiki.acme.example/callback'],
   });
   await api('POST /clients', { name: mark('Nightly export'), grantTypes: ['client_credentials'] });
@@ -64,7 +65,7 @@ export async function seed(node, slug, mark = (text) => text) {
     access: { mfa: 'required' },
   });
   const saml = { entityId: 'https://hr.acme.example/sp', acsUrls: ['https://hr.acme.example/acs'] };
-  const payroll = await api('POST /clients', { name: mark('Payroll'), saml });
+  const payroll = await api('POST /clients', { name: mark('Payroll'), saml, access: { allow: null } });
 
   const users = await seedUsers(tenant, mark);
   const group = await seedGroup(tenant, users, mark);

@@ -197,7 +197,7 @@ const GUIDES = {
   'forward-auth': inConsole(async (scene) => {
     scene.publicUrl = PUBLIC_URL;
     const forwardAuth = { origin: 'https://wiki.example.com' };
-    const { id } = await scene.api('POST /clients', { name: 'Wiki', clientId: 'wiki', forwardAuth });
+    const { id } = await scene.api('POST /clients', { name: 'Wiki', clientId: 'wiki', forwardAuth, access: { allow: null } });
     await scene.open(`applications/${id}/proxy`);
     return scene.shootPage(scene.visitor.card('Configuration of the proxy'));
   }),

@@ -267,7 +267,8 @@ fn texts_in(value: &Value) -> BTreeSet<&str> {
 fn remove_nulls(value: &mut Value) {
     match value {
         Value::Object(fields) => {
-            fields.retain(|_, field| !field.is_null());
+            // In the access rule of a client, `null` is a value: every user.
+            fields.retain(|name, field| !field.is_null() || name == "allow");
             for (name, field) in fields {
                 // Among the claims that a workload must have, `null` is a value.
                 if !(name == "claims" && field.is_object()) {

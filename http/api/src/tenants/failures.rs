@@ -88,8 +88,9 @@ pub struct TenantFailures {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TenantFailure {
-    /// Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook` or `webhook`. The problems of
-    /// the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
+    /// Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, or
+    /// `application` for one without an access rule.
+    /// The problems of the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
     #[serde(rename = "type")]
     #[schema(example = "provider")]
     kind: &'static str,

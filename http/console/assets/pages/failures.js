@@ -26,6 +26,7 @@ const TYPES = {
   },
   hook: { text: t('The {name} hook is failing.'), page: () => allows('admin') && 'hooks' },
   webhook: { text: t('A webhook of {name} is failing.'), page: ({ id }) => `webhooks/${id}` },
+  application: { text: t('Every user can enter {name}.'), page: ({ id }) => `applications/${id}/access` },
   certificate: { text: t('The certificate {name} needs attention.'), page: clusterPage },
   backup: { text: t('The backups need attention.'), page: ({ at }) => (at ? 'backups' : 'cluster') },
   node: { text: t('A node needs attention.'), page: clusterPage },

@@ -23,7 +23,7 @@ use crate::protocol::provider;
 #[serde(rename_all = "camelCase", default)]
 pub struct ClientAccess {
     /// Groups, users and organizations that may sign in; `null` admits every user. Empty lists
-    /// admit nobody.
+    /// admit nobody. A new client with `forwardAuth` or `saml` needs this field.
     #[serde(deserialize_with = "json::nullable_object")]
     #[garde(dive)]
     allow: Option<Option<ClientAllowList>>,
@@ -72,6 +72,11 @@ pub(super) fn parse_ids<T: FromStr>(
 }
 
 impl ClientAccess {
+    /// True if the request has the field `allow`, even as `null`.
+    pub fn has_allow(&self) -> bool {
+        self.allow.is_some()
+    }
+
     /// Returns a function that applies the sent fields.
     pub fn changes(&self) -> Result<impl Fn(&mut AccessRule) + Sync + use<>, Error> {
         let allow = match &self.allow {

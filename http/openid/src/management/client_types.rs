@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_base::secret::Secret;
-use janua_http::error::{Detail, Error};
+use janua_http::error::{Detail, Error, Problem};
 use janua_http::request::json;
 use janua_http::types::fields::CustomClaim;
 use janua_openid_actors::{ChosenCredentials, Provider, RequestedResource, RequestedServers};
@@ -117,8 +117,8 @@ pub struct ClientRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[schema(max_length = 2048, example = "https://app.example.com/")]
     home_url: Option<Option<String>>,
-    /// Rule for the users who may sign in; by default all. Absent fields stay, and `null` restores
-    /// the defaults.
+    /// Rule for the users who may sign in; by default all, but `forwardAuth` and `saml` need `allow`.
+    /// Absent fields stay, and `null` restores the defaults.
     #[serde(deserialize_with = "json::nullable_object")]
     #[garde(dive)]
     access: Option<Option<ClientAccess>>,
@@ -237,8 +237,32 @@ impl ClientRequest {
         both.map(|(request, saml)| request.ignored_by(saml)).unwrap_or_default()
     }
 
+    fn has_allow(&self) -> bool {
+        self.access.as_ref().and_then(Option::as_ref).is_some_and(ClientAccess::has_allow)
+    }
+
+    /// Rejects a request that would open an application behind a proxy or with SAML to every user, unless it says so.
+    /// Otherwise whoever registers would enter an application that was meant for employees.
+    pub fn require_rule(
+        &self,
+        before: &ClientSettings,
+        after: &ClientSettings,
+    ) -> Result<(), Error> {
+        // An application with an SDK has neither field, and its own rules say so.
+        if !after.is_open_site() || before.is_open_site() || self.has_allow() || after.sdk.is_some()
+        {
+            return Ok(());
+        }
+        let rule = "is required with forwardAuth or saml; list who may sign in, or write null for every user";
+        Err(Error::invalid(vec![Detail::new("access.allow", rule).of_kind(Problem::Missing)]))
+    }
+
     /// Returns a function that applies all fields but `resources`, `exchanges` and the credentials.
-    pub fn changes(&self) -> Result<impl Fn(&mut ClientSettings) + Sync, Error> {
+    pub fn changes(
+        &self,
+        provider: &Provider,
+    ) -> Result<impl Fn(&mut ClientSettings) + Sync + use<'_>, Error> {
+        let is_choice = self.has_allow() && provider.tenant().node().agreed_version() >= 4;
         let organization = match &self.organization_id {
             Some(Some(id)) => Some(Some(id.parse().map_err(|_| {
                 Error::invalid(vec![Detail::new("organizationId", "is not a valid id")])
@@ -281,6 +305,8 @@ impl ClientRequest {
                 Some(None) => client.saml = None,
                 None => {}
             }
+            client.access.is_open_by_choice =
+                client.is_open_site() && (is_choice || client.access.is_open_by_choice);
             set(&mut client.name, &self.name);
             set(&mut client.auth_method, &self.auth_method.map(Into::into));
             set(&mut client.grant_types, &grant_types);

@@ -139,7 +139,8 @@ async fn create(
 ) -> Result<Created<ClientWithSecret>, Error> {
     let body = body.with_metadata(&provider(&call)?, None).await?;
     let mut settings = body.defaults(false);
-    body.changes()?(&mut settings);
+    body.changes(&provider(&call)?)?(&mut settings);
+    body.require_rule(&records::ClientSettings::default(), &settings)?;
     let (client, secret) = provider(&call)?
         .create_client(&call.context(), settings, &body.servers(), body.credentials())
         .await?;
@@ -193,7 +194,11 @@ async fn update(
     let id = client_of_path(&call).await?;
     let stored = provider.stored_client(id).await?;
     let body = body.with_metadata(&provider, Some(&stored.settings)).await?;
-    let change = body.changes()?;
+    let change = body.changes(&provider)?;
+    let mut changed = stored.settings.clone();
+    change(&mut changed);
+    require_same_kind(&stored.settings, &changed)?;
+    body.require_rule(&stored.settings, &changed)?;
     let servers = body.servers();
     body.credentials().require_unchanged(&stored)?;
     let (client, secret) = provider.update_client(&call.context(), id, &change, &servers).await?;
@@ -252,6 +257,13 @@ impl Section for ClientSection {
             if let Some(fields) = resource.fields.as_object_mut().filter(|_| shown.saml.is_some()) {
                 fields.retain(|name, _| client_saml::FIELDS.contains(&name.as_str()));
             }
+            // A document has `allow: null` only as a choice, and otherwise omits it.
+            if client.settings.access.allow.is_none()
+                && !client.settings.access.is_open_by_choice
+                && let Some(access) = resource.fields["access"].as_object_mut()
+            {
+                access.remove("allow");
+            }
             found.push(
                 resource.with_secret(if has_sdk { SECRET_KEY } else { "secret" }, client.secret),
             );
@@ -273,13 +285,14 @@ impl Section for ClientSection {
         let fields =
             fields.with_metadata(&provider, before.as_ref().map(|it| &it.settings)).await?;
         let mut settings = fields.defaults(before.as_ref().is_some_and(|it| it.secret.is_some()));
-        fields.changes()?(&mut settings);
+        fields.changes(&provider)?(&mut settings);
         if let Some(before) = &before {
             require_same_kind(&before.settings, &settings)?;
         }
         plan.warnings.extend(fields.ignored_metadata(&settings));
         let given_key = take_given_key(plan, &settings)?;
         let former = before.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
+        fields.require_rule(&former, &settings)?;
         let servers = fields.servers();
         let chosen = fields.credentials();
         let has_given_secret = chosen.secret.is_some() || given_key.is_some();

@@ -86,6 +86,8 @@ impl Translation<'_> {
         let client = self.client;
         let client_id = client["clientId"].as_str().unwrap_or_default();
         self.entry["saml"] = json!({ "entityId": client_id });
+        // Keycloak admits every user of the realm. A rule without a translation closes the client later.
+        self.entry["access"]["allow"] = Value::Null;
         self.add_saml_urls(realm)?;
         self.add_certificates();
         if is_off(&client["standardFlowEnabled"]) {

@@ -79,7 +79,7 @@ async fn the_session_of_an_application_is_short_and_has_an_index_of_its_own() {
     let index = attribute(&first, "SessionIndex");
     assert_eq!(attribute(&last, "SessionIndex"), index);
     assert!(sessions.iter().all(|it| it["id"] != index));
-    let body = json!({ "name": "Chat", "saml": { "entityId": "urn:chat", "acsUrls": [ACS] } });
+    let body = json!({ "name": "Chat", "access": { "allow": null }, "saml": { "entityId": "urn:chat", "acsUrls": [ACS] } });
     let chat = wiki.node.manage(Method::POST, "/clients", body).await.text_of("id");
     wiki.tab.open(&format!("{SAML}/start/{chat}")).await;
     assert_ne!(attribute(&wiki.tab.assertion(), "SessionIndex"), index);

@@ -35,7 +35,7 @@ impl Wiki {
         let mut wiki = Self::start(json!({})).await;
         let path = format!("/clients/{}", wiki.client.text_of("id"));
         wiki.node.manage(Method::DELETE, &path, Value::Null).await.expect_ok(200);
-        let body = json!({ "name": "Wiki", "saml": { "metadataXml": metadata(content) } });
+        let body = json!({ "name": "Wiki", "access": { "allow": null }, "saml": { "metadataXml": metadata(content) } });
         wiki.client = wiki.node.manage(Method::POST, "/clients", body).await.expect_ok(201);
         wiki
     }
@@ -51,8 +51,7 @@ async fn only_the_first_metadata_selects_the_name_id() {
 
     let apply = async |content: &str| {
         let saml = json!({ "metadataXml": metadata(content), "entityId": "urn:chat" });
-        let document =
-            json!({ "source": "git", "clients": { "chat": { "name": "Chat", "saml": saml } } });
+        let document = json!({ "source": "git", "clients": { "chat": { "name": "Chat", "access": { "allow": null }, "saml": saml } } });
         let plan = wiki.node.manage(Method::PUT, "/tenant/configuration", document).await;
         let client = wiki.node.manage(Method::GET, "/clients/chat", Value::Null).await;
         assert_eq!(client.data()["saml"]["nameId"], "persistent");

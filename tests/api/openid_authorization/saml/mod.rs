@@ -39,7 +39,7 @@ impl Wiki {
     async fn start(mut saml: Value) -> Self {
         let node = Node::with("outbound.allow_private_addresses", true).start().await;
         (saml["entityId"], saml["acsUrls"]) = (json!(ENTITY), json!([ACS, format!("{ACS}/2")]));
-        let body = json!({ "name": "Wiki", "saml": saml });
+        let body = json!({ "name": "Wiki", "access": { "allow": null }, "saml": saml });
         let client = node.manage(Method::POST, "/clients", body).await.expect_ok(201);
         let alice = node.register("alice").await;
         let wiki = Self { tab: Tab::signed_in(&node, &alice).await, node, client, alice };

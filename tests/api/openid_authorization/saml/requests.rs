@@ -26,7 +26,7 @@ async fn a_posted_request_finds_the_session_and_any_relay_state_returns() {
 #[tokio::test]
 async fn an_office_posts_more_requests_than_the_limit_of_its_address() {
     let node = Node::with("limits.api", "5/hour").start().await;
-    let body = json!({ "name": "Wiki", "saml": { "entityId": ENTITY, "acsUrls": [ACS] } });
+    let body = json!({ "name": "Wiki", "access": { "allow": null }, "saml": { "entityId": ENTITY, "acsUrls": [ACS] } });
     node.operator(Method::POST, "/clients?tenant=default", Some(body)).await.expect_ok(201);
     for _ in 0..10 {
         let request = node.api.request(Method::POST, SAML).header("Sec-Fetch-Site", "cross-site");

@@ -4,6 +4,8 @@ import { useState } from 'preact/hooks';
 
 import { Card, FormCard, person, status } from '../../components/index.js';
 import { action, html, link, request, t, useDebounced, useQuery } from '../../lib/index.js';
+import { failureNotices, useFailures } from '../failures.js';
+import { AUDIENCE_FIELDS } from './audience.js';
 import { SAML_SESSIONS } from './saml.js';
 import { OfflineAccess } from './scope-groups.js';
 
@@ -21,22 +23,9 @@ const REASONS = {
   client_disabled: t('Refused: application disabled'),
 };
 
-const isShown = (/** @type {Values} */ values) => values.local.audience === 'selected';
-
 /** @type {FieldOf<'PATCH /clients/{clientId}'>[]} */
 const FIELDS = [
-  {
-    name: 'local.audience',
-    label: t('Who may use this application'),
-    type: 'radios',
-    choices: [
-      { value: 'all', label: t('Every user'), hint: t('Includes people who register themselves.') },
-      { value: 'selected', label: t('Only selected people'), hint: t('If you select nothing, nobody can sign in.') },
-    ],
-  },
-  { name: 'access.allow.groupIds', label: t('Groups'), type: 'groups', isShown },
-  { name: 'access.allow.userIds', label: t('Users'), type: 'users', isShown },
-  { name: 'access.allow.organizationIds', label: t('Organizations'), type: 'organizations', isShown },
+  ...AUDIENCE_FIELDS,
   {
     name: 'access.mfa',
     label: t('Second factor'),
@@ -66,7 +55,10 @@ const FIELDS = [
 /** @param {{ client: import('./list.js').Client }} props */
 export function Access({ client }) {
   const { id: clientId, name, access: saved } = client;
-  const audience = saved.allow ? 'selected' : 'all';
+  const failures = useFailures('application')?.filter((failure) => failure.id === clientId);
+  // Nothing is selected without a rule, so that "Every user" is a change that can be saved.
+  const withoutList = failures?.length ? undefined : 'all';
+  const audience = saved.allow ? 'selected' : withoutList;
   const save = action({
     operation: 'PATCH /clients/{clientId}',
     path: { clientId },
@@ -87,6 +79,7 @@ export function Access({ client }) {
   });
   const hasTokens = !client.sdk && !client.saml && client.grantTypes.includes('refresh_token');
   return html`
+    ${failureNotices(failures)}
     <${FormCard} action=${save} />
     <${Check} clientId=${clientId} />
     ${hasTokens && html`<${OfflineAccess} client=${client} />`}`;

@@ -2,6 +2,7 @@
 
 import { CodeBlock, CopyField, logoOf, Secret, ShownOnce } from '../../components/index.js';
 import { action, html, link, t } from '../../lib/index.js';
+import { accessOf, AUDIENCE_FIELDS } from './audience.js';
 import { FRAMEWORKS, PRODUCTS, SDK_CALLBACK } from './frameworks.js';
 import { connectSaml, SAML } from './saml.js';
 
@@ -46,9 +47,7 @@ const SERVICE = {
 const PROXY = {
   icon: 'shield',
   label: t('Reverse proxy'),
-  hint: t(
-    'Caddy, Traefik or nginx puts a login in front of an application. Every user can enter until you restrict its access.',
-  ),
+  hint: t('Caddy, Traefik or nginx puts a login in front of an application.'),
   settings: {},
 };
 
@@ -125,8 +124,12 @@ const connectProxy = action({
   submitLabel: t('Connect'),
   description: PROXY.hint,
   icon: PROXY.icon,
-  fields: [{ name: 'name', label: t('Name'), isRequired: true }, ADDRESS],
-  body: (values) => ({ name: values.name, forwardAuth: { origin: urlOf(values).href.replace(/\/$/, '') } }),
+  fields: [{ name: 'name', label: t('Name'), isRequired: true }, ADDRESS, ...AUDIENCE_FIELDS],
+  body: (values) => ({
+    name: values.name,
+    forwardAuth: { origin: urlOf(values).href.replace(/\/$/, '') },
+    access: accessOf(values),
+  }),
   success: ({ name }) => t('Created {name}.', { name }),
   next: ({ id }) => link(`applications/${id}/proxy`),
 });

@@ -2,6 +2,7 @@
 
 import { actionButton, Card, CopyField, Id, Notice, rowActions, status, table, time } from '../../components/index.js';
 import { action, html, link, request, t, useQuery } from '../../lib/index.js';
+import { accessOf, AUDIENCE_FIELDS } from './audience.js';
 import { RedirectPatterns } from './redirect-patterns.js';
 
 export const SAML = { icon: /** @type {IconName} */ ('signIn'), label: t('SAML application') };
@@ -84,8 +85,9 @@ export function connectSaml(issuer) {
     operation: 'POST /clients',
     role: 'admin',
     submitLabel: t('Connect'),
-    description: t('Every user can sign in to it until you restrict its access.'),
-    fields: [{ name: 'name', label: t('Name'), isRequired: true, before }, ...METADATA],
+    description: t('Janua signs your users in to an application that supports SAML 2.0.'),
+    fields: [{ name: 'name', label: t('Name'), isRequired: true, before }, ...METADATA, ...AUDIENCE_FIELDS],
+    body: (values) => ({ name: values.name, saml: values.saml, access: accessOf(values) }),
     result: ignoredMetadata,
     next: ({ id }) => link(`applications/${id}`),
   });

@@ -25,7 +25,7 @@ const CREATE_EXAMPLES: &str = "\
 Examples:
   janua client create Shop --sdk https://shop.example.com
   janua client create Grafana --redirect-uri https://grafana.example.com/login/generic_oauth
-  janua client create Wiki --forward-auth https://wiki.example.com";
+  janua client create Wiki --forward-auth https://wiki.example.com --allow-group staff";
 
 const UPDATE_EXAMPLES: &str = "\
 The --allow flags together replace the list of those who may use the client.
@@ -197,7 +197,7 @@ pub struct NewClient {
     /// The URL that receives logout tokens
     #[arg(long, value_name = "URI")]
     backchannel_logout_uri: Option<String>,
-    /// Protect the application at this origin through its reverse proxy
+    /// Protect the application at this origin through its reverse proxy; needs an --allow flag
     #[arg(long, value_name = "ORIGIN", value_parser = forward_auth)]
     forward_auth: Option<Value>,
     /// Authentication method of the client; use `none` for a public client
@@ -231,26 +231,38 @@ pub struct NewClient {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     first_party: bool,
+    #[command(flatten)]
+    #[serde(skip)]
+    allow: Allow,
 }
 
 impl NewClient {
-    fn to_body(&self) -> Value {
-        let mut body = json!(self);
+    async fn to_body(&self, node: &OperatorClient) -> Result<Value, Failure> {
+        #[derive(Serialize)]
+        struct Body<'a> {
+            #[serde(flatten)]
+            client: &'a NewClient,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            access: Option<Value>,
+        }
+        let access = self.allow.to_value(node).await?.map(|allow| json!({ "allow": allow }));
+        if access.is_none() && self.forward_auth.is_some() {
+            let usage = "name who may sign in: --allow-group, --allow-user, --allow-organization or --allow-everybody";
+            return Err(Failure::Usage(usage.into()));
+        }
+        let mut body = json!(Body { client: self, access });
         if let Some(origin) = &self.sdk {
             let origin = origin.trim_end_matches('/');
             body["sdk"] = json!({ "origin": origin, "callbackPath": self.callback_path });
             body["grantTypes"] = json!([]);
         }
-        body
+        Ok(body)
     }
 }
 
-/// The body of `PATCH /clients/{id}`.
+/// The field `access.allow`.
 #[derive(Debug, Args)]
-pub struct ClientChanges {
-    /// A field that `get` shows, and its new value as JSON or text
-    #[arg(value_name = "KEY=VALUE", value_parser = Change::parse)]
-    fields: Vec<Change>,
+struct Allow {
     /// Allow the members of the group with this name or id; can be repeated
     #[arg(long, value_name = "GROUP")]
     allow_group: Vec<String>,
@@ -260,16 +272,14 @@ pub struct ClientChanges {
     /// Allow the members of the organization with this slug or id; can be repeated
     #[arg(long, value_name = "ORGANIZATION")]
     allow_organization: Vec<String>,
-    /// Add a URI at the origin of one of the client's redirectPatterns; can be repeated
-    #[arg(long, value_name = "URI")]
-    add_redirect_uri: Vec<String>,
-    /// A JSON file with a list of claims, in place of the stored ones
-    #[arg(long, value_name = "FILE", value_parser = json_file)]
-    claims: Option<Value>,
+    /// Allow every user, also those who register themselves
+    #[arg(long, conflicts_with_all = ["allow_group", "allow_user", "allow_organization"])]
+    allow_everybody: bool,
 }
 
-impl ClientChanges {
-    async fn to_patch(&self, node: &OperatorClient, path: &str) -> Result<Value, Failure> {
+impl Allow {
+    /// Returns the value of the field; `None` without a flag.
+    async fn to_value(&self, node: &OperatorClient) -> Result<Option<Value>, Failure> {
         let mut groups = Vec::new();
         let mut users = Vec::new();
         let mut organizations = Vec::new();
@@ -282,10 +292,33 @@ impl ClientChanges {
         for organization in &self.allow_organization {
             organizations.push(lookup::organization_id(node, organization).await?);
         }
+        if groups.len() + users.len() + organizations.len() == 0 {
+            return Ok(self.allow_everybody.then_some(Value::Null));
+        }
+        Ok(Some(json!({ "groupIds": groups, "userIds": users, "organizationIds": organizations })))
+    }
+}
+
+/// The body of `PATCH /clients/{id}`.
+#[derive(Debug, Args)]
+pub struct ClientChanges {
+    /// A field that `get` shows, and its new value as JSON or text
+    #[arg(value_name = "KEY=VALUE", value_parser = Change::parse)]
+    fields: Vec<Change>,
+    #[command(flatten)]
+    allow: Allow,
+    /// Add a URI at the origin of one of the client's redirectPatterns; can be repeated
+    #[arg(long, value_name = "URI")]
+    add_redirect_uri: Vec<String>,
+    /// A JSON file with a list of claims, in place of the stored ones
+    #[arg(long, value_name = "FILE", value_parser = json_file)]
+    claims: Option<Value>,
+}
+
+impl ClientChanges {
+    async fn to_patch(&self, node: &OperatorClient, path: &str) -> Result<Value, Failure> {
         let mut changes = self.fields.clone();
-        if groups.len() + users.len() + organizations.len() > 0 {
-            let value =
-                json!({ "groupIds": groups, "userIds": users, "organizationIds": organizations });
+        if let Some(value) = self.allow.to_value(node).await? {
             changes.push(Change { key: "access.allow".into(), value });
         }
         if !self.add_redirect_uri.is_empty() {
@@ -378,7 +411,7 @@ async fn create(
     new: &NewClient,
 ) -> Result<(Value, String), Failure> {
     let created: Reply<Credentials> =
-        node.call(Method::POST, "/clients", Some(new.to_body())).await?;
+        node.call(Method::POST, "/clients", Some(new.to_body(node).await?)).await?;
     let mut object = created.json;
     let client = created.parsed;
     let mut urls = ClientUrls::default();

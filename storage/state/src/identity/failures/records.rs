@@ -24,6 +24,8 @@ janua_base::named_enum! {
         EventDelivery = "webhook",
         Certificate = "certificate",
         Backup = "backup",
+        /// It is only listed, and never recorded.
+        Application = "application",
     }
 }
 

@@ -50,7 +50,11 @@ impl Credentials {
         let key = create(format!("/users/{}/access-keys", user.id), json!({ "name": "CI" })).await;
         let scim = create(format!("/organizations/{}/scim/token", acme.id), json!({})).await;
         let wiki = json!({ "entityId": "wiki", "acsUrls": ["https://wiki.example/acs"] });
-        let wiki = create("/clients".into(), json!({ "name": "Wiki", "saml": wiki })).await;
+        let wiki = create(
+            "/clients".into(),
+            json!({ "name": "Wiki", "access": { "allow": null }, "saml": wiki }),
+        )
+        .await;
         Self {
             session: user.log_in().await,
             passkey: user.session.register_passkey().await.0,
