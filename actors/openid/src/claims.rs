@@ -1,7 +1,7 @@
 //! Claims about a user, as JSON.
 
 use janua_actors::tenant::TenantRef;
-use janua_actors::tokens::OrganizationClaims;
+use janua_actors::tokens::{OrganizationClaims, RESTRICTED_AUDIENCE};
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_openid_state::{Groups, UserClaims, Username, scopes};
@@ -31,10 +31,6 @@ pub(crate) const MAX_TOKEN_CLAIMS_BYTES: usize = 8704;
 
 /// Length that the claims of most tokens do not exceed, in bytes.
 const USUAL_TOKEN_CLAIMS_BYTES: usize = 768;
-
-/// The claims that a longer token loses, in this order. `/userinfo` has them. Of the others, only roles may not fit.
-const OPTIONAL_CLAIMS: [&str; 7] =
-    ["permissions", "groups", "roles", "picture", "name", "given_name", "family_name"];
 
 /// A set of claims.
 ///
@@ -66,22 +62,21 @@ impl Claims {
     ///
     /// Invariant: the claims never exceed the size limit that Janua applies when it verifies a token.
     /// Otherwise a user with many groups would receive a token that `/userinfo` rejects.
+    ///
+    /// Only `permissions` and `groups` make room, because an application can tell that they are incomplete.
     pub fn finish_token(mut self) -> Result<Vec<u8>, OAuthError> {
         let mut json = self.to_json();
-        for name in OPTIONAL_CLAIMS {
-            let excess = json.len().saturating_sub(MAX_TOKEN_CLAIMS_BYTES);
-            if excess == 0 {
-                break;
-            }
-            if name == "groups" {
-                self.cut_groups(excess);
-            } else {
-                self.0.remove(name);
-            }
+        if json.len() > MAX_TOKEN_CLAIMS_BYTES {
+            self.0.remove("permissions");
+            self.cut_groups(self.to_json().len().saturating_sub(MAX_TOKEN_CLAIMS_BYTES));
             json = self.to_json();
         }
         if json.len() > MAX_TOKEN_CLAIMS_BYTES {
-            let description = "The roles do not fit into a token; remove some, or limit them with roleClaims.visibleRoles of the client";
+            let largest = self.0.iter().max_by_key(|(_, value)| value.to_string().len());
+            let description = format!(
+                "The claims do not fit into a token, and the largest is {}; request fewer scopes, or limit the roles with roleClaims.visibleRoles of the client",
+                largest.map_or("", |(name, _)| name.as_str())
+            );
             return Err(OAuthError::new(ErrorCode::InvalidScope, description));
         }
         Ok(json)
@@ -95,6 +90,9 @@ impl Claims {
     }
 
     fn cut_groups(&mut self, excess: usize) {
+        if excess == 0 {
+            return;
+        }
         let mut excess = excess + r#","groups_overage":true"#.len();
         let groups = self.0.get_mut("groups").and_then(Value::as_array_mut);
         let Some(groups) = groups.filter(|groups| !groups.is_empty()) else { return };
@@ -152,11 +150,14 @@ impl Claims {
     }
 
     /// Sets `aud` to some audiences, followed by the texts that it has from a custom claim. One audience is no list.
+    /// In a restricted token, each of them follows [`RESTRICTED_AUDIENCE`].
     pub fn set_audiences(&mut self, first: impl IntoIterator<Item = String>) {
         let additional = self.0.remove("aud").unwrap_or_default();
-        let additional = audiences(&additional).iter().filter(|one| one.is_string()).cloned();
+        let additional = audiences(&additional).iter().filter_map(Value::as_str).map(String::from);
+        let prefix = if self.0.contains_key("restricted") { RESTRICTED_AUDIENCE } else { "" };
         let mut all = Vec::new();
-        for audience in first.into_iter().map(Value::from).chain(additional) {
+        for name in first.into_iter().chain(additional) {
+            let audience = Value::from(format!("{prefix}{name}"));
             if !all.contains(&audience) {
                 all.push(audience);
             }

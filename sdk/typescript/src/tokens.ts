@@ -6,7 +6,7 @@ import type { KeyCache } from './keys.js';
 export interface AccessTokenClaims {
   /** Public address of the server. */
   iss: string;
-  /** Audience: the setting of the tenant, or the issuer. */
+  /** Audience: the setting of the tenant, or the issuer. In a restricted token, it follows `urn:janua:restricted:`. */
   aud: string;
   /** Id of the user. */
   sub: string;
@@ -22,6 +22,8 @@ export interface AccessTokenClaims {
   permissions?: string[];
   /** Set if the identity provider of `org` has signed in a guest. The token proves nothing outside `org`. */
   restricted?: true;
+  /** Set if a custom claim is absent because it is too large. */
+  claims_overage?: true;
   /** The party that acts for the user: a client after a token exchange, or an impersonator. */
   act?: { sub: string; act?: AccessTokenClaims['act'] };
   /** Methods of the login (RFC 8176). */
@@ -58,11 +60,20 @@ export interface OAuthTokenClaims extends SharedClaims {
 export interface ExpectedClaims {
   audience?: string;
   issuer?: string;
-  /** Accepts only tokens of this application. A user whom its access rule denies can still obtain other tokens. */
+  /** Accepts only tokens of this application. */
   clientId?: string;
   /** Accepts tokens with the claim `restricted`. Serve them only data of their `org`, and nothing personal. */
   allowRestricted?: boolean;
 }
+
+/**
+ * Claims that the token of a session must have. It needs `clientId`, because a user whom the access rule of your
+ * application denies can still obtain other tokens. `allowAnyClient` accepts those too, such as that of `auth.login`.
+ */
+export type ExpectedSessionClaims = ExpectedClaims & ({ clientId: string } | { allowAnyClient: true });
+
+/** The options of both kinds of token. */
+type Options = ExpectedClaims & { allowAnyClient?: boolean };
 
 /** Parameters of the Web Crypto API. A key is used only with its own algorithm. */
 const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm | RsaHashedImportParams> = {
@@ -74,15 +85,21 @@ const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm |
 /** Accepted difference between the clocks of server and client in seconds. */
 const CLOCK_TOLERANCE = 5;
 
+/** The beginning of each audience of a restricted token. */
+const RESTRICTED_AUDIENCE = 'urn:janua:restricted:';
+
 /** Verifies an access token of a session or of the OpenID provider. Each kind has its own keys. */
 export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenClaims>(
   keys: KeyCache,
   kind: 'session' | 'provider',
   token: string,
-  expected: ExpectedClaims = {},
+  expected: Options = {},
 ): Promise<Claims> {
   assertExpected(expected);
-  const { audience, issuer, clientId, allowRestricted } = expected;
+  const { audience, issuer, clientId, allowAnyClient, allowRestricted } = expected;
+  if (kind === 'session' && clientId == null && allowAnyClient !== true) {
+    throw new TypeError('Pass the clientId of your application, or allowAnyClient: true');
+  }
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
   const { kid, crit, typ } = parse<Record<string, unknown> | null>(header) ?? {};
   if (rest.length > 0 || typeof kid !== 'string') throw invalid('The access token is malformed');
@@ -105,17 +122,19 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   if (claims.exp + CLOCK_TOLERANCE <= Date.now() / 1000) {
     throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
   }
-  if ((audience != null && ![claims.aud].flat().includes(audience)) || (issuer ?? claims.iss) !== claims.iss) {
+  if (claims.restricted && !allowRestricted) throw restrictedSession();
+  const accepted = claims.restricted ? [audience, RESTRICTED_AUDIENCE + audience] : [audience];
+  const hasAudience = audience == null || [claims.aud].flat().some((one) => accepted.includes(one));
+  if (!hasAudience || (issuer ?? claims.iss) !== claims.iss) {
     throw invalid('The access token has another audience or issuer');
   }
   if (clientId != null && claims.client_id !== clientId) throw invalid('The access token is for another application');
   if (claims.cnf) throw invalid('The access token is bound to a DPoP key');
-  if (claims.restricted && !allowRestricted) throw restrictedSession();
   return claims;
 }
 
 /** Rejects an unset variable or an unknown name, with which the verification would accept more tokens than meant. */
-function assertExpected({ allowRestricted, ...claims }: ExpectedClaims): void {
+function assertExpected({ allowAnyClient, allowRestricted, ...claims }: Options): void {
   for (const [name, value] of Object.entries(claims)) {
     if (value == null || !['audience', 'issuer', 'clientId'].includes(name)) {
       throw new TypeError(`The option ${name} is invalid`);
