@@ -175,6 +175,8 @@ async fn a_drill_changes_no_file_and_erases_nothing_until_it_is_resumed() {
     assert_eq!(effects().await, [false; 3]);
 
     resume(&copy).await;
+    // The copy has started eight days after its last write, so it doubts the date.
+    copy.operator(Method::POST, "/admin/cluster/time", None).await.expect_ok(200);
     wait::until("the copy is active", async || (effects().await == [true; 3]).then_some(())).await;
 }
 

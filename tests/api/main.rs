@@ -73,3 +73,4 @@ mod visitors;
 mod webhook_health;
 mod webhook_history;
 mod webhooks;
+mod wrong_date;

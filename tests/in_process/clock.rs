@@ -8,6 +8,7 @@ use http::Request;
 use janua_base::node_clock::NodeClock;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::SystemClock;
+use janua_tests::wait;
 use serde_json::{Value, json};
 
 use crate::support::TestResponse;
@@ -201,4 +202,28 @@ async fn a_session_expires() {
     assert_eq!(refresh(&server, &last).await.status, 401);
     assert_eq!(server.get("/users/me", &token(&last)).await.status, 401);
     server.log_in("alice@example.com").await;
+}
+
+#[tokio::test]
+async fn events_outlast_a_jump_by_one_day_of_uptime() {
+    let machine = Machine::default();
+    let server = machine.server().await;
+    server.register("alice@example.com").await;
+    let has_event = async || {
+        let query = Request::post("/audit/events").header("x-api-key", &server.secret);
+        let found = server.send(query, &json!({ "eventType": "user.created" })).await;
+        found.json()["data"]["totalCount"] == 1
+    };
+    machine.ahead_ms.store(365 * DAY, Ordering::Relaxed);
+    assert!(has_event().await);
+    // A single node accepts its clock after ten minutes.
+    machine.pass(601_000);
+    wait::until("the expired mail is removed", async || {
+        let outbox = server.get("/admin/outbox", &server.operator).await;
+        (outbox.json()["data"]["totalCount"] == 0).then_some(())
+    })
+    .await;
+    assert!(has_event().await);
+    machine.pass(DAY);
+    wait::until("the event is erased", async || (!has_event().await).then_some(())).await;
 }

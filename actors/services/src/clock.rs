@@ -12,6 +12,11 @@ pub trait Clock: Send + Sync + 'static {
     /// The current time in UTC.
     fn now(&self) -> Timestamp;
 
+    /// True for a day after a jump into the future. The date may be wrong, so nothing lasting may be erased.
+    fn has_jumped(&self) -> bool {
+        false
+    }
+
     /// Fills `bytes` from a cryptographically secure source.
     fn fill(&self, bytes: &mut [u8]);
 }
@@ -67,6 +72,10 @@ impl SystemClock {
 impl Clock for SystemClock {
     fn now(&self) -> Timestamp {
         self.0.now()
+    }
+
+    fn has_jumped(&self) -> bool {
+        self.0.jump().is_some()
     }
 
     #[expect(clippy::disallowed_methods, reason = "this is where randomness enters")]

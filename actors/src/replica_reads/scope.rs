@@ -83,6 +83,10 @@ impl Clock for ScopedClock {
         dependencies::frozen_time().or_else(leader_time).unwrap_or_else(|| self.0.now())
     }
 
+    fn has_jumped(&self) -> bool {
+        self.0.has_jumped()
+    }
+
     fn fill(&self, bytes: &mut [u8]) {
         self.0.fill(bytes);
     }

@@ -24,7 +24,7 @@ const PAUSED: &str = "this restored cluster makes no backups, and webhooks, mail
 
 impl LocalNode {
     /// True from a restore until `janua cluster resume`, and while this node's replica cannot rule that out.
-    /// A passive cluster sends nothing, changes nothing in the backup store, and keeps expired events and deleted tenants.
+    /// A passive cluster sends nothing, changes nothing in the backup store, and erases nothing lasting.
     pub fn is_passive(&self) -> bool {
         self.may_deliver() != Ok(true)
     }

@@ -8,15 +8,16 @@ use std::time::{Duration, Instant};
 
 use futures::FutureExt;
 use futures::future::try_join_all;
+use janua_base::node_clock::MAX_STEP;
 use janua_base::task;
 use janua_base::timestamp::Timestamp;
+use janua_state::cluster::ShardTime;
 use janua_state::frame::attempt::LatestAttempt;
 use janua_state::frame::expiry::RemoveExpired;
 use janua_state::frame::idempotency::RecordedOutcome;
 use janua_state::frame::record::Record;
 use janua_state::frame::residence::Residence;
-use janua_state::frame::{expiry, job, record};
-use janua_state::identity::audit::RETENTION_KIND;
+use janua_state::frame::{capability, expiry, job, record};
 use janua_state::identity::tenants::Suspension;
 
 use crate::error::RequestError;
@@ -40,6 +41,8 @@ const RETRIES: Duration = Duration::from_secs(60);
 pub(super) struct Sweeper {
     node: Arc<LocalNode>,
     jumps: ClockJumpDetector,
+    /// The kinds of records with [`Record::LASTING`].
+    lasting_kinds: Vec<u16>,
     /// One for each shard.
     next_expiries: Vec<NextExpiry>,
 }
@@ -48,7 +51,9 @@ impl Sweeper {
     pub fn new(node: Arc<LocalNode>) -> Self {
         let jumps = ClockJumpDetector::new(node.clock.now());
         let next_expiries = node.shards.iter().map(|_| NextExpiry::default()).collect();
-        Self { node, jumps, next_expiries }
+        let lasting = capability::registry().records().filter(|record| record.is_lasting);
+        let lasting_kinds = lasting.map(|record| record.kind).collect();
+        Self { node, jumps, lasting_kinds, next_expiries }
     }
 
     /// Removes expired records from the shards that this node leads.
@@ -71,17 +76,20 @@ impl Sweeper {
         shard: &ShardHandle,
         settled: Timestamp,
     ) -> Result<(), RequestError> {
-        // An operator may have restored an old backup for exactly these events and tenants.
-        let is_passive = self.node.is_passive();
-        let is_kept = |kind: u16, at: Timestamp| {
-            ([RecordedOutcome::KIND, LatestAttempt::KIND].contains(&kind) && at > settled)
-                || (is_passive && [RETENTION_KIND, Suspension::KIND].contains(&kind))
-        };
         let begun = Instant::now();
         while begun.elapsed() < TURN {
             // A linearizable read would keep the shard from becoming idle.
             let records = shard.follow()?;
             let now = self.node.clock.now();
+            // An operator may have restored an old backup for exactly these events and tenants. A shard that is
+            // ahead applies the command at its own time, also after the clock was corrected.
+            let keeps_lasting = self.node.is_passive()
+                || self.node.clock.has_jumped()
+                || ShardTime::load(&records)?.now > now.after(MAX_STEP);
+            let is_kept = |kind: u16, at: Timestamp| {
+                ([RecordedOutcome::KIND, LatestAttempt::KIND].contains(&kind) && at > settled)
+                    || (keeps_lasting && self.lasting_kinds.contains(&kind))
+            };
             let entries = expiry::due_entries(&records, now, AT_ONCE, is_kept)?;
             let mut queued = job::queued(&records, AT_ONCE)?;
             if entries.is_empty() && queued.is_empty() {

@@ -11,6 +11,7 @@ pub mod ports;
 mod rejoin;
 mod running;
 mod sampling;
+mod time_mark;
 pub mod wiring;
 mod wrapping;
 
@@ -78,6 +79,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     let public = ports.public.map(Port::register).transpose()?;
     let admin = ports.admin.map(Port::register).transpose()?;
     let clock = SystemClock::default();
+    let node_clock = clock.node();
     let port = ClusterPort::new(
         &config,
         ports.cluster,
@@ -114,9 +116,12 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     let finishing = task::named("node start").spawn(async move {
         let storage = Storage::open(&config, claim, identity, wrapping, http_address).await?;
         shards.get_or_init(|| storage.shards.clone());
+        time_mark::load(&config.node.data_dir, &storage.shards, &node_clock);
         let (runtime, keys) = storage.start(&config, &app, clock, builder.hooks).await?;
+        let mut tasks = monitoring.start(&app, &storage.shards);
+        tasks.push(time_mark::keep_current(&config.node.data_dir, node_clock).await);
         let running = Running {
-            monitoring: monitoring.start(&app, &storage.shards),
+            tasks,
             addresses: (http_address, admin_address),
             local_access: access.and_then(|access| access.publish(&config.node.data_dir)),
             shards: storage.shards,

@@ -32,13 +32,13 @@ pub(crate) struct Running {
     pub local_access: Option<File>,
     pub shards: Arc<Shards>,
     pub runtime: Runtime,
-    pub monitoring: Vec<Task>,
+    pub tasks: Vec<Task>,
 }
 
 impl Running {
     /// Serves until `stop` is cancelled or the node fails, and then stops all parts.
     pub async fn run(self, stop: CancellationToken) -> Result<(), Error> {
-        let Self { config, app, server, shards, runtime, monitoring, local_access, .. } = self;
+        let Self { config, app, server, shards, runtime, tasks, local_access, .. } = self;
         let serving = async {
             stop.cancelled().await;
             let backups = ClusterBackups::of(runtime.node());
@@ -52,7 +52,7 @@ impl Running {
             () = runtime.ended() => Err(failed(ROOT_ENDED)),
             refusal = shards.rejected() => Err(rejoin::rejected(&config.node.data_dir, &refusal)),
         };
-        drop(monitoring);
+        drop(tasks);
         // Also transfers leaderships that the node received in the meantime.
         shards.transfer_leadership().await;
         runtime.stop().await;

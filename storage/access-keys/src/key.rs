@@ -76,6 +76,7 @@ pub(crate) struct ProviderKey(pub SecretHash, pub Timestamp);
 
 impl Record for AccessKey {
     const KIND: u16 = 500;
+    const LASTING: bool = true;
     // A key of an organization has an `OrganizationKey` instead.
     const BOUND: Bound = Bound::Per("UserKey");
     const RESTORATION: Restoration = Restoration::Credential("accessKeys");

@@ -216,6 +216,7 @@ pub struct Client {
 
 impl Record for Client {
     const KIND: u16 = 200;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     const DEFINE: Option<Define<Self>> = Some(|client, _| {
         if client.is_self_registered() {

@@ -43,8 +43,13 @@ pub async fn report(inner: Arc<Inner>) {
     }
 }
 
-/// Subject of a warning: the clock of the node, or the time of a shard.
-type Subject = Option<ShardId>;
+/// Subject of a warning.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Subject {
+    Clock,
+    Jump,
+    Shard(ShardId),
+}
 
 impl Inner {
     /// Returns the clocks that the operator has to correct while the node continues to serve.
@@ -67,16 +72,26 @@ impl Inner {
                 "the time of shard {shard} is {time}, and that of this node {now}: `janua cluster \
                  set-time` sets it back"
             );
-            (Some(shard), warning)
+            (Subject::Shard(shard), warning)
         };
         let shards = self.shards.iter().filter_map(|shard| {
             let time = ShardTime::load(&shard.follow().ok()?).ok()?.now;
             (time > now.after(TOLERANCE)).then(|| ahead(shard.id(), time))
         });
-        own.map(|warning| (None, warning)).into_iter().chain(shards).collect()
+        let jump = clock.jump().map(|jump| {
+            let days = (jump.by.as_secs() + 12 * 3600) / (24 * 3600);
+            let hours = jump.remaining.as_secs().div_ceil(3600);
+            let warning = format!(
+                "the date has jumped ahead by {days} days to {now}, so this node erases no events, tenants, keys or \
+                 backups for {hours} h: if the date is wrong, correct the clock and restart the node; if it is right, \
+                 `janua cluster set-time` ends the wait"
+            );
+            (Subject::Jump, warning)
+        });
+        own.map(|warning| (Subject::Clock, warning)).into_iter().chain(jump).chain(shards).collect()
     }
 
-    /// Sets the time of all shards back to that of their leaders.
+    /// Sets the time of all shards back to that of their leaders. Every node then trusts its date.
     pub(super) async fn set_time(&self) -> Result<(), TimeNotSet> {
         let nodes = self.nodes().map_err(|error| TimeNotSet(error.to_string()))?;
         let mut missing: BTreeSet<ShardId> = self.shards.iter().map(|shard| shard.id()).collect();
@@ -130,6 +145,7 @@ impl Inner {
         });
         match try_join_all(set).await {
             Ok(set) => {
+                self.link.clock().accept_jump();
                 tracing::warn!("the operator has set the time of {} shards", set.len());
                 ControlResponse::TimeSet(set)
             }

@@ -153,6 +153,7 @@ pub struct FailedDelivery(pub Delivery);
 
 impl Record for FailedDelivery {
     const KIND: u16 = 93;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Count(2 * MAX_FAILED_DELIVERIES);
     const RESTORATION: Restoration = Restoration::Queue;
     type Key<'a> = (WebhookId, DeliveryId);

@@ -143,6 +143,7 @@ async fn remove_expired(node: &Node, later: Duration) {
     node.stop().await;
     node.faults().set_clock_ahead(later);
     node.restart().await;
+    node.operator(reqwest::Method::POST, "/admin/cluster/time", None).await.expect_ok(200);
     let mut last = before;
     loop {
         tokio::time::sleep(SETTLING_TIME).await;

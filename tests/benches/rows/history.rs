@@ -125,6 +125,7 @@ impl History {
         node.stop().await;
         node.faults().clear();
         node.restart().await;
+        node.operator(reqwest::Method::POST, "/admin/cluster/time", None).await.expect_ok(200);
         write_events(&node, &subjects, bytes, effort).await;
         let events = count_events(&node).await;
         let size = kept_bytes(&node).await;

@@ -225,6 +225,10 @@ impl Destination {
 
     async fn prune(&self, stored: &BTreeSet<BackupName>) -> Result<(), StoreError> {
         let Some(interval) = self.schedule.interval else { return Ok(()) };
+        if self.node.clock.has_jumped() {
+            tracing::warn!("old backups stay, because the date has jumped");
+            return Ok(());
+        }
         // A node cannot read backups, so any of them may be the last one with a lost tenant.
         if Recovery::of(&self.node).may_lack_tenants().await.unwrap_or(true) {
             tracing::warn!("old backups stay, because a tenant may be lost");

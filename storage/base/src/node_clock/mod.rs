@@ -8,6 +8,8 @@
 //! Invariant: once a quorum has confirmed the time of a node, it never goes back, because expired tokens
 //! would become valid again. A time that is ahead runs at half speed until it is right.
 
+mod jump;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,6 +17,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
 
+pub use self::jump::{Jump, MAX_STEP, TimeMark};
 use crate::timestamp::Timestamp;
 
 /// The largest difference between clocks that agree, in milliseconds.
@@ -61,6 +64,8 @@ struct State {
     first_compared: Option<i64>,
     /// True if the system clock differs from the clocks of a quorum.
     is_deviating: bool,
+    /// The last check for a jump, and its uptime.
+    mark: (TimeMark, i64),
 }
 
 impl NodeClock {
@@ -72,8 +77,9 @@ impl NodeClock {
     /// Creates a clock with another source of the uptime.
     pub fn with_uptime(system: ReadTime, uptime: ReadUptime) -> Arc<Self> {
         let up = milliseconds(uptime());
+        let offset = offset(system(), up);
         let state = State {
-            offset: offset(system(), up),
+            offset,
             corrected: up,
             apart: None,
             nodes: 1,
@@ -83,6 +89,7 @@ impl NodeClock {
             is_confirmed_for_shard: false,
             first_compared: None,
             is_deviating: false,
+            mark: (TimeMark::at(up.saturating_add(offset)), up),
         };
         Arc::new(Self { system, uptime, state: Mutex::new(state) })
     }
@@ -189,6 +196,33 @@ impl NodeClock {
         state.correct(system, uptime);
         let difference = system - state.offset;
         (difference.abs() > TOLERANCE).then_some(difference)
+    }
+
+    /// Continues from the mark of the node's previous run, so that a start with a wrong date counts as a jump.
+    pub fn continue_from(&self, mark: TimeMark) {
+        let (_, uptime) = self.read();
+        self.state.lock().mark = (mark, uptime);
+    }
+
+    /// Returns the mark for the node's next run.
+    pub fn mark(&self) -> TimeMark {
+        let (system, uptime) = self.read();
+        let mut state = self.state.lock();
+        state.correct(system, uptime);
+        let (last, checked) = state.mark;
+        let mark = last.advance(uptime.saturating_add(state.offset), uptime - checked);
+        state.mark = (mark, uptime);
+        mark
+    }
+
+    /// The jump into the future that this node's time has made within the last day of uptime.
+    pub fn jump(&self) -> Option<Jump> {
+        self.mark().jump()
+    }
+
+    /// Trusts the present time, also after a jump.
+    pub fn accept_jump(&self) {
+        self.continue_from(self.mark().trust());
     }
 
     /// The system clock and the uptime.

@@ -29,6 +29,7 @@ pub struct ScimToken {
 
 impl Record for ScimToken {
     const KIND: u16 = 42;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Per("Organization");
     type Key<'a> = SecretHash;
 

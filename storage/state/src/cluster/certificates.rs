@@ -62,6 +62,7 @@ pub struct HostCertificate {
 
 impl Record for HostCertificate {
     const KIND: u16 = 165;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 

@@ -104,6 +104,10 @@ pub trait Record: Serialize + DeserializeOwned {
     /// have lost the record of their use, and therefore deletes them.
     const SINGLE_USE: bool = false;
 
+    /// True if the expiry erases something that a new login or request does not bring back, such as events or a key.
+    /// It then waits while the date is in doubt, and in a restored cluster that is not resumed.
+    const LASTING: bool = false;
+
     /// The treatment of these records when one tenant is restored.
     const RESTORATION: Restoration =
         if Self::SINGLE_USE { Restoration::Omitted } else { Restoration::Restored };

@@ -87,6 +87,8 @@ pub struct RecordType {
     pub define: Option<Define<[u8]>>,
     /// True if a restored cluster deletes its records.
     pub single_use: bool,
+    /// See [`Record::LASTING`].
+    pub is_lasting: bool,
     pub(crate) restoration: Restoration,
     /// True if its records belong to an organization, with which their keys begin.
     pub of_organization: bool,
@@ -120,6 +122,7 @@ impl RecordType {
             quota_share: R::quota_share,
             define: if R::DEFINE.is_some() { Some(define::<R> as Define<[u8]>) } else { None },
             single_use: R::SINGLE_USE,
+            is_lasting: R::LASTING,
             restoration: R::RESTORATION,
             of_organization: R::OF_ORGANIZATION,
             expires: |value| Ok(record::decode::<R>(value)?.expires()),

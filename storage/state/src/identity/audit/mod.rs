@@ -24,7 +24,7 @@ use janua_base::ids::{EventId, TenantNumber, UserId};
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 pub use payload::{API_VERSION, to_json, to_payload};
-pub use retention::{Checkpoint, DEFAULT_RETENTION_DAYS, RETENTION_KIND};
+pub use retention::{Checkpoint, DEFAULT_RETENTION_DAYS};
 pub(crate) use retention::{Retention, configure as configure_retention};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

@@ -16,9 +16,6 @@ use crate::frame::event::Event;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 
-/// Kind of the record whose expiry removes old events.
-pub const RETENTION_KIND: u16 = Retention::KIND;
-
 /// Default of the setting `auditRetentionDays`.
 pub const DEFAULT_RETENTION_DAYS: u32 = 90;
 
@@ -77,6 +74,7 @@ pub(crate) struct Retention {
 
 impl Record for Retention {
     const KIND: u16 = 87;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 

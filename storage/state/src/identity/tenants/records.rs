@@ -130,6 +130,7 @@ pub struct SigningKey {
 
 impl Record for SigningKey {
     const KIND: u16 = 17;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Servers;
     const RESTORATION: Restoration = Restoration::Omitted;
     type Key<'a> = u32;
@@ -159,6 +160,7 @@ pub struct Suspension {
 
 impl Record for Suspension {
     const KIND: u16 = 195;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Single;
     const RESTORATION: Restoration = Restoration::Status;
     type Key<'a> = ();

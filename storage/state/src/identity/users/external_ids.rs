@@ -133,6 +133,7 @@ pub(crate) struct DeletedImport(Timestamp);
 
 impl Record for DeletedImport {
     const KIND: u16 = 190;
+    const LASTING: bool = true;
     const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = SecretHash;
 

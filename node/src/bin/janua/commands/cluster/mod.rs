@@ -81,7 +81,7 @@ pub enum ClusterCommand {
     Invite(LocalOptions),
     /// Print the secret that a new node needs to join, from the data directory of a member
     Secret(LocalOptions),
-    /// Reset the cluster's time to the clocks of the nodes; run it after you have corrected a wrong clock
+    /// Reset the cluster's time to the clocks of the nodes; run it after you have corrected a wrong clock, or to confirm the date after a long stop
     SetTime(Options),
     /// Resume webhooks, mail, backups and erasures, which are paused after a restore
     Resume(Options),
