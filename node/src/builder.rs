@@ -119,8 +119,8 @@ impl Builder {
         self.set_list("cluster.join", members)
     }
 
-    /// Schedules backups to a directory outside the data directory: `backup.directory` and `backup.interval`. They begin
-    /// once the cluster has a [recovery key](crate::api::Cluster::set_recovery_key).
+    /// Schedules backups to a directory outside the data directory: `backup.directory` and `backup.interval`. If the
+    /// cluster has no recovery key, the start creates one. **Store the result of [`Node::recovery_key`].**
     pub fn backups(self, directory: impl AsRef<Path>, interval: Duration) -> Self {
         self.set("backup.directory", directory.as_ref().display())
             .set("backup.interval", humantime::format_duration(interval))
@@ -229,8 +229,9 @@ impl Builder {
         let config = self.load()?;
         // A second process must fail at the ports, before it touches the data directory.
         let ports = Ports::open(&config, self.listens)?;
-        let node = self.open(config, ports).await?;
+        let mut node = self.open(config, ports).await?;
         node.admit_requests().await?;
+        node.create_recovery_key().await;
         Ok(node)
     }
 

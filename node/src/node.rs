@@ -13,15 +13,17 @@ use janua_base::task;
 use janua_http::app::App;
 use janua_http::server::Mount;
 use janua_storage::secret_file::WrappingKeys;
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use crate::api::{Client, Cluster, Tenant};
+use crate::backup::RecoveryKey;
 use crate::builder::Builder;
 use crate::config::{self, Input};
 use crate::error::{Error, failed};
-use crate::serve::Running;
 use crate::serve::bootstrap::DocumentFile;
 use crate::serve::membership::known_secrets;
+use crate::serve::{Running, recovery_key};
 use crate::service::Service;
 use crate::sessions::Sessions;
 use crate::temporary::TemporaryNode;
@@ -38,6 +40,7 @@ pub struct Node {
     mount: Mount,
     pub(crate) sessions: Sessions,
     keys: Option<Keys>,
+    recovery_key: Shared<BoxFuture<'static, Option<RecoveryKey>>>,
     addresses: (SocketAddr, Option<SocketAddr>),
     document: Option<DocumentFile>,
     inputs: Vec<Input>,
@@ -76,6 +79,7 @@ impl Node {
             sessions: Sessions::new(mount.clone(), &running.app.settings),
             mount,
             keys: keys.map(Keys),
+            recovery_key: std::future::ready(None).boxed().shared(),
             addresses: running.addresses,
             document: DocumentFile::of(&running.config),
             inputs,
@@ -91,6 +95,31 @@ impl Node {
     /// Returns the keys of the cluster, if this start has created it. No later start returns them.
     pub fn keys(&self) -> Option<&Keys> {
         self.keys.as_ref()
+    }
+
+    /// Returns the key of [scheduled backups](Builder::backups), if this start has created it. No later start returns it.
+    /// **Store it apart from the backups, because nothing else decrypts them.**
+    ///
+    /// In a cluster that may lack the key, this waits for a quorum.
+    pub async fn recovery_key(&self) -> Option<RecoveryKey> {
+        self.recovery_key.clone().await
+    }
+
+    /// Starts to create the recovery key if it is missing, and waits briefly for the result.
+    pub(crate) async fn create_recovery_key(&mut self) {
+        let runtime = self.runtime.clone();
+        let creation = self.stop.clone().run_until_cancelled_owned(async move {
+            if !recovery_key::is_missing(&runtime).await {
+                return None;
+            }
+            let created = recovery_key::create(&runtime).await;
+            created
+                .inspect_err(|error| tracing::error!(%error, "no recovery key was created"))
+                .ok()?
+        });
+        let task = task::named("recovery key").spawn(creation);
+        self.recovery_key = async { task.await.ok()?? }.boxed().shared();
+        drop(timeout(recovery_key::WAIT, self.recovery_key()).await);
     }
 
     /// Issues a link that creates the first account for the console; `None` if an operator has one. The link works once,

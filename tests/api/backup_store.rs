@@ -21,10 +21,11 @@ async fn back_up(node: &Node) -> Done {
     Janua::command(["backup", "--scheduled", "--json"]).against(node).run().await
 }
 
-/// Writes the first backup, and returns the recovery key.
+/// Writes a backup, and returns the recovery key. Without a schedule, this backup creates it.
 async fn first_backup(node: &Node) -> String {
-    let created = back_up(node).await.expect_success().event("recoveryKey");
-    created["recoveryKey"].as_str().unwrap().into()
+    let done = back_up(node).await.expect_success();
+    let created = || done.event("recoveryKey")["recoveryKey"].as_str().unwrap().into();
+    node.keys().recovery.unwrap_or_else(created)
 }
 
 /// Prepares a command that reads the store.
@@ -56,6 +57,52 @@ async fn wait_for_warning(node: &Node, words: &str) {
 
 async fn resume(node: &Node) {
     node.operator(Method::POST, "/admin/cluster/resume", None).await.expect_ok(200);
+}
+
+async fn wait_until_restorable(store: &Path, key: &str) {
+    wait::until("a backup can be restored", async || {
+        let check = reading(store, key, "restore --scheduled latest --check").run().await;
+        (check.code == Some(0)).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_schedule_alone_writes_backups_and_only_the_first_start_shows_their_key() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = with_store(directory.path()).with("backup.interval", "1h").start().await;
+    let key = node.keys().recovery.unwrap();
+    wait_until_restorable(directory.path(), &key).await;
+    assert_eq!(status(&node).await["warnings"], json!([]));
+    node.restart().await;
+    assert_eq!(node.output().event("recoveryKey"), None);
+    assert!(!node.log.text().contains(&key));
+}
+
+#[tokio::test]
+async fn an_existing_cluster_with_a_new_schedule_creates_a_key_only_if_it_can_show_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = directory.path().join("store");
+    let node = Node::with("cluster.shards", 2).start().await;
+    assert_eq!(node.keys().recovery, None);
+    node.stop().await;
+    let serve = |secrets: &Path| {
+        let serve = ["serve", "--json", "--listen=127.0.0.1:0", "--set=cluster.listen=127.0.0.1:0"];
+        let serve = Janua::command(serve).and("--data-dir").and(node.data_dir());
+        let serve =
+            serve.with("JANUA_BACKUP__INTERVAL", "1h").with("JANUA_BACKUP__DIRECTORY", &store);
+        serve.with("JANUA_CLUSTER__SHARDS", "2").and("--secrets-file").and(secrets)
+    };
+    for secrets in [Path::new("/dev/null"), &directory.path().join("missing/secrets")] {
+        let refused = serve(secrets).run().await;
+        assert!(refused.code == Some(1) && refused.stderr.contains("cannot show"), "{refused:?}");
+    }
+    let secrets = directory.path().join("secrets");
+    let mut process = serve(&secrets).start(directory.path());
+    process.wait_for_event("listening").await;
+    let written = fs::read_to_string(secrets).unwrap();
+    let key = written.split('"').find(|word| word.starts_with("jrk_")).unwrap();
+    wait_until_restorable(&store, key).await;
 }
 
 #[tokio::test]

@@ -83,7 +83,7 @@ async fn a_backup_is_a_stream_for_the_operator_alone() {
 }
 
 #[tokio::test]
-async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
+async fn a_piped_backup_has_the_key_of_the_schedule_which_survives_a_failure() {
     let directory = tempfile::tempdir().unwrap();
     let backups = directory.path().join("backups");
     let piped = directory.path().join("piped");
@@ -99,7 +99,7 @@ async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
         done.stderr.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     let restore = |source: &[&str]| {
         let command = Janua::command(["restore", "--check"].iter().chain(source));
-        let key = events[0]["recoveryKey"].as_str().unwrap();
+        let key = node.keys().recovery.unwrap();
         command.with("JANUA_RECOVERY_KEY", key).with("JANUA_BACKUP__DIRECTORY", &backups)
     };
     restore(&[piped.to_str().unwrap()]).run().await.expect_success();
@@ -114,9 +114,9 @@ async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
     let download = newest("operator", "complete").await;
     assert_eq!(
         (&download["sha256"], &download["bytes"]),
-        (&events[1]["sha256"], &events[1]["bytes"])
+        (&events[0]["sha256"], &events[0]["bytes"])
     );
-    assert_eq!(download["keyFingerprint"], events[0]["fingerprint"]);
+    assert_eq!(download["keyFingerprint"], events[0]["recoveryKeyFingerprint"]);
     assert!(newest("schedule", "failed").await["error"].as_str().unwrap().contains("backups"));
     assert!(node.api.get("/health/ready").await.text.contains("backup has failed"));
     std::fs::remove_file(&backups).unwrap();

@@ -81,11 +81,15 @@ async fn the_listener_of_a_scraper_serves_only_metrics_and_health() {
 #[tokio::test]
 async fn the_warnings_of_the_readiness_are_hidden_with_the_metrics() {
     let address = janua_tests::cluster::free_address();
-    let store = tempfile::tempdir().unwrap();
+    // A file in place of the directory fails the backup.
+    let store = tempfile::NamedTempFile::new().unwrap();
     let setup = Node::with("http.metrics_listen", &address).with("backup.interval", "1h");
     let node = setup.with("backup.directory", store.path().display()).start().await;
-    let private = answer(client().get(format!("http://{address}/health/ready"))).await;
-    assert!(private.text.contains("recovery key"), "{}", private.text);
+    janua_tests::wait::until("the private readiness has the warning", async || {
+        let private = answer(client().get(format!("http://{address}/health/ready"))).await;
+        private.text.find("backup has failed")
+    })
+    .await;
     assert_eq!(node.api.get("/health/ready").await.body, json!({ "status": "ready" }));
 }
 

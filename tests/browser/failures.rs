@@ -27,8 +27,6 @@ const MEMBERS: &str = "/ui/organization/members";
 const PROFILE: &str = "/ui/profile";
 const OWNER: &str = "owner@example.com";
 const HOST: &str = "id.localhost";
-const PUBLIC_KEY: &str = "hSDwCYkwp1R0i33ctD73Wg2_Og0mOBr066SpjqqbTmo";
-const AUTHENTICATION_KEY: &str = "qFSs9BSpLhRhaVqoOQDRmFZ4C2NsgQmWZNJyLZhRxlc";
 
 /// The type of a failure, its warning on the overview, its cause, the green status that its page must not show, and the
 /// next step that the affected person reads. An empty status stands for any; a webhook stops nobody.
@@ -126,8 +124,6 @@ async fn each_failing_system_of_the_cluster_is_shown_everywhere_until_it_is_repa
         .with("mail.smtp_url", format!("smtp://127.0.0.1:{}", mail.port))
         .start()
         .await;
-    let key = json!({ "publicKey": PUBLIC_KEY, "authenticationKey": AUTHENTICATION_KEY });
-    node.operator(Method::PUT, "/admin/backup/recovery-key", Some(key)).await.expect_ok(200);
     let console = Console::of(&node).await;
 
     expect_problem(&node, &console, CERTIFICATE).await;

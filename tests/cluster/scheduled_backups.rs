@@ -134,10 +134,9 @@ async fn a_destroyed_cluster_is_restored_from_its_bucket_as_the_guide_says() {
         operator.replace("localhost:3000", address).replace("jop_…", OPERATOR_TOKEN)
     };
 
-    assert!(first.api.get("/health/ready").await.text.contains("wait for a recovery key"));
-    assert_eq!(scheduled(first).await, [Value::Null; 0]);
-    let printed = run(first, &(operator_at(&first.api.address()) + first_backup)).await.unwrap();
-    let key = printed.split_whitespace().find(|word| word.starts_with("jrk_")).unwrap();
+    let key = &first.keys().recovery.unwrap();
+    assert!(cluster.nodes()[1..].iter().all(|node| node.keys().recovery.is_none()));
+    run(first, &(operator_at(&first.api.address()) + first_backup)).await.unwrap();
     let alice = first.register("alice").await;
     let webhook = json!({ "url": receiver.url(), "events": ["tenant.restored"] });
     answer(first.server(Method::POST, "/webhooks").json(&webhook)).await.expect_ok(201);

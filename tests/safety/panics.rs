@@ -11,7 +11,6 @@ use std::sync::{LazyLock, Mutex};
 use axum::Router;
 use axum::extract::ConnectInfo;
 use janua::{Builder, Node};
-use janua_tests::command::Janua;
 use janua_tests::node::{Api, answer};
 use janua_tests::oauth_client::{CALLBACK, OAuthClient};
 use janua_tests::pebble::{self, Pebble};
@@ -201,12 +200,6 @@ async fn scheduled_backups_continue_after_a_panic() {
     let store = tempfile::tempdir().unwrap();
     let builder = Node::builder().set("backup.directory", store.path().display());
     let node = TestNode::start(builder.set("backup.interval", "1s")).await;
-    // The first backup creates the recovery key.
-    let backup = Janua::command(["backup", "first"]).within(node.directory.path());
-    let backup = backup
-        .with("JANUA_URL", node.api.base())
-        .with("JANUA_OPERATOR_TOKEN", node.operator_token());
-    backup.run().await.expect_success();
     wait::until("a scheduled backup is complete", async || {
         let list = node.get("/admin/backups").await;
         let mut backups = list["backups"].as_array()?.iter();

@@ -25,6 +25,8 @@ pub struct Keys {
     pub secret: String,
     /// `jop_…`
     pub operator: String,
+    /// `jrk_…`, if a start of this node has created it.
+    pub recovery: Option<String>,
 }
 
 /// A running node. On drop, the process is killed and its directory removed.
@@ -100,7 +102,12 @@ impl Node {
                 publishable: text(&founded["publishableKey"]),
                 secret: text(&founded["secretKey"]),
                 operator: text(&founded["operatorToken"]),
+                recovery: None,
             };
+        }
+        if let Some(created) = process.output.event("recoveryKey") {
+            self.keys.lock().expect("no holder panics").recovery =
+                Some(text(&created["recoveryKey"]));
         }
         drop(process);
         if let Some(token) = self.setup.setting(OPERATOR) {

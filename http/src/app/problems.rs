@@ -62,8 +62,6 @@ impl App {
                 Error::unavailable("The cluster has no leader now; try again shortly", ONE_SECOND)
             })?;
             status.add_problems(shared);
-            // A new cluster has no protection to lose yet, and its setup waits for `healthy` before the first backup.
-            status.problems.extend(ClusterBackups::of(self.runtime()?.node()).missing_key());
             Ok(status)
         })
     }

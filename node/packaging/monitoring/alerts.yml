@@ -197,7 +197,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The cluster has no backup
-          description: Run `janua backup` once, and set backup.interval.
+          description: Set backup.interval, and backup.directory or backup.bucket.
 
       - alert: JanuaDeliveriesPaused
         expr: max by (job) (janua_deliveries_paused) == 1

@@ -141,7 +141,7 @@ impl Cluster {
         Ok(Backup { bytes, sha256: checksum.hex(), disputed_shards })
     }
 
-    /// Sets the key of [scheduled backups](crate::Builder::backups), which begin only then. The cluster can encrypt to
+    /// Sets your own key for backups, before you [schedule](crate::Builder::backups) them. The cluster can encrypt to
     /// the key, but does not store it. Setting the same key again changes nothing.
     ///
     /// # Errors

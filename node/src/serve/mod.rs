@@ -8,6 +8,7 @@ pub mod membership;
 mod monitoring;
 pub mod permission;
 pub mod ports;
+pub mod recovery_key;
 mod rejoin;
 mod running;
 mod sampling;

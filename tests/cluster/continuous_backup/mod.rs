@@ -109,11 +109,13 @@ impl Store {
         Cluster::start(network, nodes, 4, Box::new(base)).await
     }
 
-    /// Creates the recovery key, and waits for the first increment.
+    /// Takes the recovery key from the node that has created the cluster, and waits for the first increment.
     async fn begin(&self, node: &Node) {
-        let first = Janua::command(["backup", "--scheduled", "--json"]).against(node).run().await;
-        let created = first.expect_success().event("recoveryKey");
-        self.key.get_or_init(|| created["recoveryKey"].as_str().unwrap().into());
+        self.key.get_or_init(|| node.keys().recovery.unwrap());
+        wait::until("the first backup is complete", async || {
+            node.metric("janua_backup_age_seconds").await
+        })
+        .await;
         wait::until("the store has an increment", async || {
             (self.list().await["increments"] != 0).then_some(())
         })

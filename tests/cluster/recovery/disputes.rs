@@ -256,7 +256,7 @@ async fn a_dispute_refuses_moves_and_marks_backups_and_spares_the_last_earlier_o
     let alice = named_user(&cluster).await;
     let first = cluster.node(1);
     Tenant::create(first, "acme", 2).await;
-    let key = Backup::of(first, first.directory()).await.key;
+    let key = first.keys().recovery.unwrap();
     let stored = || {
         let files = fs::read_dir(store.path()).unwrap().map(|entry| entry.unwrap().path());
         BTreeSet::from_iter(

@@ -362,8 +362,9 @@ async fn old_backups_stay_until_the_lost_tenants_are_restored() {
             files.filter(|file| file.extension().is_some_and(|end| end == "backup")),
         )
     };
-    let key = Backup::of(node, node.directory()).await.key;
-    wait::until("a scheduled backup exists", async || stored().pop_last()).await;
+    let key = scene.cluster.node(1).keys().recovery.unwrap();
+    // Earlier backups may lack the tenants.
+    Janua::command(["backup", "--scheduled"]).against(node).run().await.expect_success();
     scene.kill(&lost);
     let backup = Backup { file: stored().pop_last().unwrap(), key };
     scene.cluster.recover(4, &lost).run().await.expect_success();

@@ -85,16 +85,14 @@ async fn a_process_that_has_run_no_node_restores_and_starts() {
 }
 
 #[tokio::test]
-async fn scheduled_backups_begin_with_the_recovery_key() {
+async fn the_first_start_with_a_schedule_returns_the_recovery_key() {
     let directory = tempfile::tempdir().unwrap();
     let backups = directory.path().join("backups");
     let builder = builder(&directory.path().join("data")).backups(&backups, Duration::from_secs(1));
     builder.init_cluster().unwrap();
-    let node = builder.start().await.unwrap();
-    let key = RecoveryKey::generate();
-    for _ in 0..2 {
-        node.cluster().set_recovery_key(&key).await.unwrap();
-    }
+    let node = builder.clone().start().await.unwrap();
+    let key = node.recovery_key().await.unwrap();
+    node.cluster().set_recovery_key(&key).await.unwrap();
     let other = RecoveryKey::generate();
     let Err(janua::Error::Api(conflict)) = node.cluster().set_recovery_key(&other).await else {
         panic!()
@@ -106,5 +104,8 @@ async fn scheduled_backups_begin_with_the_recovery_key() {
     })
     .await;
     node.cluster().replace_recovery_key(&other).await.unwrap();
+    node.shutdown().await.unwrap();
+    let node = builder.start().await.unwrap();
+    assert!(node.recovery_key().await.is_none());
     node.shutdown().await.unwrap();
 }

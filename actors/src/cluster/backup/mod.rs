@@ -63,6 +63,17 @@ impl<'a> ClusterBackups<'a> {
         Ok(recipient.map(|recipient| RecoveryPublicKey(recipient.public)))
     }
 
+    /// True if this node has a schedule, and the cluster has no recovery key. Only a key that this node's replica lacks
+    /// needs a quorum.
+    pub async fn needs_recovery_key(self) -> Result<bool, RequestError> {
+        let is_scheduled = self.schedule().is_some_and(|schedule| schedule.interval.is_some());
+        if !is_scheduled || self.records().is_some_and(|records| records.key_fingerprint.is_some())
+        {
+            return Ok(false);
+        }
+        Ok(self.node.get_anywhere::<BackupRecipient>(TenantNumber::CLUSTER, ()).await?.is_none())
+    }
+
     /// Encrypts backups to this recipient from now on. Another recipient is replaced only if
     /// `replace` is set.
     pub async fn set_recovery_key(

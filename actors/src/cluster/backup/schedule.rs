@@ -1,4 +1,4 @@
-//! The start of scheduled and extra backups. The leader of shard 0 writes both, once the cluster has a recovery key.
+//! The start of scheduled and extra backups. The leader of shard 0 writes both.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -15,21 +15,14 @@ use crate::mail::{MailContent, MailKind};
 /// Maximum time for which the status waits for the disk of the store.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-const NO_KEY: &str =
-    "scheduled backups wait for a recovery key: run `janua backup --scheduled` once";
 const FAILING: &str =
     "the last scheduled backup has failed: GET /admin/backups and the log have the reason";
 
 impl ClusterBackups<'_> {
     /// The warning that the readiness shows too. It is public, so it names no path.
     pub(crate) fn warning(self) -> Option<&'static str> {
-        let schedule = self.schedule()?;
-        let records = self.records()?;
-        if records.key_fingerprint.is_some() {
-            records.last_ended().is_some_and(Backup::has_failed).then_some(FAILING)
-        } else {
-            schedule.interval.map(|_| NO_KEY)
-        }
+        self.schedule()?;
+        self.records()?.last_ended().is_some_and(Backup::has_failed).then_some(FAILING)
     }
 
     /// The problems of the store that this node observes.
@@ -53,7 +46,7 @@ impl ClusterBackups<'_> {
 
     /// True if the last backup to the store has failed, or the store has a warning.
     pub fn is_failing(self) -> bool {
-        self.warning() == Some(FAILING) || !self.store_warnings().is_empty()
+        self.warning().is_some() || !self.store_warnings().is_empty()
     }
 
     /// The failure of the last backup, with its cause. Only operators may read it.
@@ -64,11 +57,6 @@ impl ClusterBackups<'_> {
         };
         let text = format!("the last scheduled backup has failed: {cause}; see GET /admin/backups");
         Some(Problem { at: Some(at), ..ProblemKind::Backup.problem(text) })
-    }
-
-    /// The problem of a schedule that has no recovery key yet.
-    pub fn missing_key(self) -> Option<Problem> {
-        self.warning().filter(|it| *it == NO_KEY).map(|text| ProblemKind::Backup.problem(text))
     }
 
     /// The advice for a store on the disk of this node's data.

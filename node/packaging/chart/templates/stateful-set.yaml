@@ -67,7 +67,8 @@ spec:
         - name: janua
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           # The operator token is in the secret. Generated keys must not reach the pod's log.
-          args: [serve, --secrets-file, /dev/null]
+          # The recovery key of scheduled backups must outlast the pod until somebody has read it.
+          args: [serve, --secrets-file, {{ if .Values.backup.interval }}/data/secrets.txt{{ else }}/dev/null{{ end }}]
           ports:
             - { name: http, containerPort: 3000 }
             - { name: admin, containerPort: 3001 }

@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
+use janua::RecoveryKey;
 use janua_console_actors::SetupLink;
 pub use janua_http::response::yaml::printable;
 use serde_json::{Value, json};
@@ -46,11 +47,31 @@ impl Output {
     pub fn print_secrets(&self, object: &Value, text: &str) -> Result<(), String> {
         let text = if self.as_json { line(object) } else { text.into() };
         let Some(path) = &self.secrets_file else { return write(&text) };
-        let file = File::options().create(true).append(true).mode(0o600).open(path);
+        let file = open_secrets(path);
         file.and_then(|mut file| file.write_all(text.as_bytes()))
             .map_err(|error| format!("{} cannot be written: {error}", path.display()))?;
         tracing::info!(file = %path.display(), "new keys or a setup link were written");
         Ok(())
+    }
+
+    /// Checks that the file for secrets keeps what is written to it.
+    pub fn require_destination(&self) -> Result<(), String> {
+        let Some(path) = &self.secrets_file else { return Ok(()) };
+        if path.canonicalize().is_ok_and(|path| path == Path::new("/dev/null")) {
+            return Err(format!("{} discards it", path.display()));
+        }
+        let opened = open_secrets(path).map(drop);
+        opened.map_err(|error| format!("{} cannot be written: {error}", path.display()))
+    }
+
+    /// Prints a new recovery key.
+    pub fn print_recovery_key(&self, key: &RecoveryKey) -> Result<(), String> {
+        let key = key.expose();
+        let object = json!({ "event": "recoveryKey", "recoveryKey": key });
+        let text = format!(
+            "This recovery key decrypts the cluster's backups. Store it apart from them; it is shown only once:\n\n  {key}\n\n"
+        );
+        self.print_secrets(&object, &text)
     }
 
     /// Prints the keys of a new cluster. Keys that cannot be printed are lost, which is a failure.
@@ -117,6 +138,10 @@ impl Output {
             tracing::warn!(%api, "{error}");
         }
     }
+}
+
+fn open_secrets(path: &Path) -> io::Result<File> {
+    File::options().create(true).append(true).mode(0o600).open(path)
 }
 
 /// Quotes a path for a shell, if necessary.

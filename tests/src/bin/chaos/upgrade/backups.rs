@@ -30,11 +30,16 @@ impl Backups {
         setup.with("backup.interval", format!("{}s", INTERVAL.as_secs()))
     }
 
-    /// Creates the recovery key, which starts the schedule.
+    /// Registers a user, and waits for a scheduled backup with her. An older program needs a first backup by hand.
     pub async fn create(node: &Node, store: TempDir) -> Self {
         node.register("quinn").await;
-        let key = Backup::of(node, node.directory()).await.key;
-        Self { store, key, first: next_scheduled(node, None).await }
+        let key = match node.keys().recovery {
+            Some(key) => key,
+            None => Backup::of(node, node.directory()).await.key,
+        };
+        // A backup that is running may lack her.
+        let running = next_scheduled(node, newest_scheduled(node).await).await;
+        Self { store, key, first: next_scheduled(node, Some(running)).await }
     }
 
     /// Takes a backup at one node, and restores it with the program of another one.

@@ -6,16 +6,20 @@ mod descriptors;
 mod dev_server;
 mod first_link;
 mod log_limit;
+mod recovery_key;
 mod telemetry;
 
 use std::convert::Infallible;
+use std::pin::pin;
 
+use futures::FutureExt;
 use janua::config::{Config, Secret};
 use janua::serve::ports::Ports;
 use janua::{Builder, Keys, Node};
 use janua_base::task;
 use janua_engine::reject_obsolete;
 use tokio::signal::unix::Signal;
+use tokio::time::timeout;
 
 use self::collector::Collector;
 use self::dev_server::DevServer;
@@ -102,6 +106,11 @@ async fn serve(
         _first_link =
             first_link::offer(config, node.runtime().clone(), is_founded, output.clone()).await;
     }
+    let mut providing = pin!(recovery_key::provide(node.runtime(), &output).fuse());
+    if let Ok(Err(failure)) = timeout(janua::serve::recovery_key::WAIT, &mut providing).await {
+        node.shutdown().await?;
+        return Err(failure);
+    }
     tokio::select! {
         biased;
         admitted = node.admit_requests() => admitted?,
@@ -134,6 +143,10 @@ async fn serve(
     }
     tokio::select! {
         stopped = node.run_until(shutdown::requested(stop)) => Ok(stopped?),
+        Err(failure) = providing => {
+            node.shutdown().await?;
+            Err(failure)
+        }
         never = systemd::report_readiness(&node) => match never {},
         never = reload_on_sighup(sighups, &node) => match never {},
     }
