@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::error::Error;
-use crate::export::{Sink, Source, TenantData};
+use crate::export::{HiddenProtections, Sink, Source, TenantData};
 use crate::input::{FileError, Input, Item, read_file, read_json};
 use crate::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, ProfileField, elements, embedded_json, flag,
@@ -202,19 +202,16 @@ impl Source for Auth0 {
         if self.has_users && self.has_hashes_as_users {
             return Err("beside the bulk export, name the export of hashes with --passwords");
         }
-        let better_export = self.has_hashes_as_users.then_some("Auth0's bulk export of users with the field `multifactor`, and name the hashes with --passwords");
-        let mut tenant = TenantData { better_export, ..TenantData::default() };
-        for (number, shown) in (1_usize..).zip(&self.files) {
-            for (topic, field, is_missing) in [
-                ("second factors", "multifactor", self.has_users && !shown.has_multifactor),
-                ("bans", "blocked", !shown.has_blocked),
-            ] {
-                if is_missing {
-                    tenant.notes.decide(format!("{topic}: no user in file {number} has the field `{field}`; check that the bulk export includes it"));
-                }
-            }
-        }
-        Ok(tenant)
+        // Auth0 omits a field without a value, so a file without bans looks like one that has not requested them.
+        let remedy = if self.has_hashes_as_users {
+            "Import Auth0's bulk export of users with the fields `blocked` and `multifactor`, and name the hashes with --passwords"
+        } else {
+            "Request the fields `blocked` and `multifactor` in the bulk export. Auth0 omits them where they are empty, so each file needs a blocked user and one with a second factor; test users suffice"
+        };
+        let hides_bans = self.files.iter().any(|shown| !shown.has_blocked);
+        let hides_factors = self.files.iter().any(|shown| !shown.has_multifactor);
+        let hidden = HiddenProtections::of(hides_bans, hides_factors, remedy);
+        Ok(TenantData { hidden, ..TenantData::default() })
     }
 
     /// Auth0 omits a requested field for the users who have no value.

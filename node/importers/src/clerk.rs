@@ -6,7 +6,7 @@
 
 use serde_json::Value;
 
-use crate::export::{Sink, Source, TenantData};
+use crate::export::{HiddenProtections, Sink, Source, TenantData};
 use crate::firebase::HashConfig;
 use crate::input::{FileError, Input, read_csv};
 use crate::user::{Code, ExportedUser, ImportLine, ProfileField, flag, text, time};
@@ -48,27 +48,22 @@ const LISTS: [&str; 4] = [
 #[derive(Default)]
 pub struct Clerk {
     hides_bans: bool,
-    hides_apps: bool,
 }
 
 impl Source for Clerk {
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
         read_csv(input, &["id", "primary_email_address"], |row| {
             self.hides_bans |= row.get("banned").is_none();
-            self.hides_apps |= row.get("totp_secret").is_none();
             sink(user(&row));
             Ok(())
         })
     }
 
     fn finish(&mut self) -> Result<TenantData, &'static str> {
-        let mut tenant = TenantData::default();
-        if self.hides_bans {
-            tenant.notes.decide("bans: Clerk's CSV does not show them, so banned users can sign in; suspend each with `janua users suspend USER`");
-        }
-        if self.hides_apps {
-            tenant.notes.decide("authenticator apps: the file lacks the column totp_secret, so the password alone signs in");
-        }
+        // No file shows factors by SMS.
+        let hidden =
+            HiddenProtections::of(self.hides_bans, true, "Add --api https://api.clerk.com");
+        let mut tenant = TenantData { hidden, ..TenantData::default() };
         tenant.notes.push("second factors by SMS, passkeys, social logins and organizations: Clerk's CSV does not show them".into());
         Ok(tenant)
     }

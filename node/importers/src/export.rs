@@ -47,8 +47,8 @@ pub trait Source {
 /// The parts of an export that belong to no user.
 #[derive(Default)]
 pub struct TenantData {
-    /// The export that shows second factors, if these files do not.
-    pub better_export: Option<&'static str>,
+    /// The protections that these files do not show. The import then needs the operator's permission.
+    pub hidden: Option<HiddenProtections>,
     /// True if the import turns on `usernames.emailOptional`.
     pub needs_optional_email: bool,
     /// The domain of the passkeys, unless it is the host of the source.
@@ -63,6 +63,34 @@ pub struct TenantData {
     /// Lines for `POST /tenant/import`, which precede the users.
     pub lines: Vec<ExportedLine>,
     pub notes: Notes,
+}
+
+/// Protections of users that an export lacks, and the remedy.
+pub struct HiddenProtections {
+    pub bans: bool,
+    pub factors: bool,
+    /// The next step, as a sentence without its period.
+    pub remedy: &'static str,
+}
+
+impl HiddenProtections {
+    /// Returns `None` if the export shows both.
+    pub(crate) fn of(bans: bool, factors: bool, remedy: &'static str) -> Option<Self> {
+        (bans || factors).then_some(Self { bans, factors, remedy })
+    }
+
+    /// Names the protections, and the effect of their loss.
+    pub fn describe(&self) -> &'static str {
+        match (self.bans, self.factors) {
+            (true, true) => {
+                "the files do not show bans and second factors, so banned users can sign in, and a password alone can open an account"
+            }
+            (true, false) => "the files do not show bans, so banned users can sign in",
+            (false, _) => {
+                "the files do not show second factors, so a password alone can open an account"
+            }
+        }
+    }
 }
 
 /// Descriptions of the parts of an export that are not imported.

@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::error::Error;
-use crate::export::{Sink, Source, TenantData};
+use crate::export::{HiddenProtections, Sink, Source, TenantData};
 use crate::firebase_csv;
 use crate::input::{FileError, Input, Item, next_visible_byte, read_file, read_json};
 use crate::user::{
@@ -196,9 +196,9 @@ impl Source for Firebase {
     }
 
     fn finish(&mut self) -> Result<TenantData, &'static str> {
-        let better_export =
-            self.has_csv.then_some("the JSON file of `firebase auth:export users.json`");
-        Ok(TenantData { better_export, ..TenantData::default() })
+        let remedy = "Import the JSON file of `firebase auth:export users.json`";
+        let hidden = HiddenProtections::of(false, self.has_csv, remedy);
+        Ok(TenantData { hidden, ..TenantData::default() })
     }
 }
 

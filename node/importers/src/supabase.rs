@@ -6,7 +6,7 @@ use janua_base::timestamp::Timestamp;
 use janua_services::clock::{Clock, SystemClock};
 use serde_json::Value;
 
-use crate::export::{Sink, Source, TenantData};
+use crate::export::{HiddenProtections, Sink, Source, TenantData};
 use crate::input::{FileError, Input, peek_line, read_csv};
 use crate::pg_dump;
 use crate::user::{
@@ -67,6 +67,8 @@ const KNOWN_FIELDS: [&str; 31] = [
 
 pub struct Supabase {
     now: Timestamp,
+    /// True if a user lacks the column `banned_until`.
+    hides_bans: bool,
     /// The tables that the files contain.
     tables: BTreeSet<&'static str>,
     /// Pairs of provider and subject, by the id of the user.
@@ -82,13 +84,17 @@ impl Source for Supabase {
         if names.clone().all(|name| !name.contains(' ')) && names.any(|name| name == "id") {
             self.tables.insert(USERS);
             return read_csv(input, &["id", "email", "encrypted_password"], |row| {
+                self.hides_bans |= row.get("banned_until").is_none();
                 sink(self.user(&without_null_texts(row)));
                 Ok(())
             });
         }
         let tables =
             pg_dump::read(input, &[USERS, IDENTITIES, FACTORS], |table, row| match table {
-                USERS => sink(self.user(&row)),
+                USERS => {
+                    self.hides_bans |= row.get("banned_until").is_none();
+                    sink(self.user(&row));
+                }
                 IDENTITIES => self.add_identity(&row),
                 _ => self.add_factor(&row),
             })?;
@@ -105,9 +111,10 @@ impl Source for Supabase {
         if !self.tables.contains(USERS) {
             return Err("no file has the table auth.users");
         }
-        let better_export = (!self.tables.contains(FACTORS))
-            .then_some("a pg_dump of auth.users, auth.identities and auth.mfa_factors");
-        Ok(TenantData { better_export, ..TenantData::default() })
+        let remedy =
+            "Import a complete pg_dump of auth.users, auth.identities and auth.mfa_factors";
+        let hidden = HiddenProtections::of(self.hides_bans, !self.tables.contains(FACTORS), remedy);
+        Ok(TenantData { hidden, ..TenantData::default() })
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -131,7 +138,13 @@ impl Source for Supabase {
 impl Default for Supabase {
     fn default() -> Self {
         let now = SystemClock::default().now();
-        Self { now, tables: BTreeSet::new(), identities: HashMap::new(), factors: HashMap::new() }
+        Self {
+            now,
+            hides_bans: false,
+            tables: BTreeSet::new(),
+            identities: HashMap::new(),
+            factors: HashMap::new(),
+        }
     }
 }
 

@@ -39,6 +39,8 @@ pub(super) fn command_of_guide(node: &Node, source: &str) -> Janua {
             word.into()
         }
     });
+    // The guide of Clerk has `--api` on its second line.
+    let arguments = arguments.chain((source == "clerk").then(|| ALLOW.into()));
     Janua::command(["users".into(), "import".into()].into_iter().chain(arguments))
         .against(node)
         .and("--json")
@@ -223,7 +225,10 @@ async fn an_import_takes_no_account_and_no_organization_of_a_stranger() {
 pub(super) async fn import_content(node: &Node, source: &str, content: impl AsRef<[u8]>) -> Value {
     let file = node.directory().join("export");
     fs::write(&file, content).unwrap();
-    result(&import(node, source, &file).and(OVERWRITE).run().await)
+    let command = import(node, source, &file).and(OVERWRITE);
+    // The few rows of these sources show no bans.
+    let hides_bans = ["auth0", "clerk", "supabase"].contains(&source);
+    result(&if hides_bans { command.and(ALLOW) } else { command }.run().await)
 }
 
 #[tokio::test]

@@ -53,7 +53,7 @@ async fn a_repetition_removes_a_group_that_the_user_has_left_in_keycloak() {
 }
 
 #[tokio::test]
-async fn files_that_show_no_factors_need_the_allowed_loss() {
+async fn files_that_show_no_bans_or_factors_need_the_allowed_loss() {
     let node = Node::start().await;
     let file = node.directory().join("export");
     let firebase = format!("2,2@example.com,true{}\n", ",".repeat(26));
@@ -65,6 +65,23 @@ async fn files_that_show_no_factors_need_the_allowed_loss() {
             "supabase",
             "INSERT INTO auth.users (id, email) VALUES ('4', '4@example.com');",
             "mfa_factors",
+        ),
+        (
+            "supabase",
+            "-- Data for Name: mfa_factors; Type: TABLE DATA; Schema: auth; Owner: -\n\
+             INSERT INTO auth.users (id, email) VALUES ('5', '5@example.com');",
+            "not show bans, so",
+        ),
+        ("clerk", "id,primary_email_address,totp_secret\n6,6@example.com,\n", "--api"),
+        (
+            "auth0",
+            r#"{"user_id":"email|7","email":"7@example.com","multifactor":[]}"#,
+            "not show bans, so",
+        ),
+        (
+            "auth0",
+            r#"{"user_id":"email|8","email":"8@example.com","blocked":false}"#,
+            "not show second factors",
         ),
     ] {
         fs::write(&file, content).unwrap();
@@ -145,17 +162,18 @@ async fn without_overwrite_a_changed_user_ends_the_command_with_its_remedy() {
         format!("id,primary_email_address,password_digest\n1,ada@example.com,{hash}\n"),
     )
     .unwrap();
-    import(&node, "clerk", &file).run().await.expect_success();
+    import(&node, "clerk", &file).and(ALLOW).run().await.expect_success();
     let session = node.api.login("ada@example.com", "lantern-ada-42").await.expect_ok(200);
     assert!(session.data()["session"].is_object());
 
-    let refused = import(&node, "clerk", &file).run().await;
+    let refused = import(&node, "clerk", &file).and(ALLOW).run().await;
     assert!(refused.code == Some(1) && refused.stderr.contains(OVERWRITE), "{refused:?}");
     assert_eq!(codes(&result(&refused)), ["differs"]);
-    let planned = import(&node, "clerk", &file).and(OVERWRITE).and("--dry-run").run().await;
+    let planned =
+        import(&node, "clerk", &file).and(ALLOW).and(OVERWRITE).and("--dry-run").run().await;
     assert_eq!(result(&planned.expect_success())["signedIn"], 1);
     assert_eq!(user(&node, "ada").await["sessionCount"], 1);
-    import(&node, "clerk", &file).and(OVERWRITE).run().await.expect_success();
+    import(&node, "clerk", &file).and(ALLOW).and(OVERWRITE).run().await.expect_success();
     assert_eq!(user(&node, "ada").await["sessionCount"], 0);
 }
 
@@ -212,12 +230,12 @@ async fn a_repetition_completes_an_import_that_was_killed() {
     };
     fs::write(&file, (0..users).map(line).collect::<String>()).unwrap();
     let count = async || get(&node, "/users?limit=1").await["totalCount"].as_u64().unwrap();
-    let running = import(&node, "auth0", &file).start(node.directory());
+    let running = import(&node, "auth0", &file).and(ALLOW).start(node.directory());
     wait::until("the import has begun", async || (count().await > 0).then_some(())).await;
     node.kill_9();
     drop(running);
     node.restart().await;
-    let repeated = result(&import(&node, "auth0", &file).run().await.expect_success());
+    let repeated = result(&import(&node, "auth0", &file).and(ALLOW).run().await.expect_success());
     let [created, unchanged] =
         ["created", "unchanged"].map(|name| repeated[name].as_u64().unwrap());
     assert!(created > 0 && unchanged > 0, "{repeated}");

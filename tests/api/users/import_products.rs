@@ -177,7 +177,7 @@ async fn roles_of_auth0_open_no_endpoint_and_never_merge() {
     let node = Node::start().await;
     let mut source = Source::start("auth0").await;
     let users = ["ada", "bo", "cy"].map(|name| json!({ "user_id": format!("auth0|{name}"), "email": format!("{name}@acme.example") }));
-    let flo = json!({ "user_id": "samlp|globex|flo", "email": "flo@globex.example" });
+    let flo = json!({ "user_id": "samlp|globex|flo", "email": "flo@globex.example", "blocked": false, "multifactor": [] });
     let users = file(&node, users.into_iter().chain([flo]));
     let without_api = run(import(&node, "auth0", &users), &node).await;
     assert_eq!(named(&without_api, "sso_lost"), ["samlp|globex|flo"]);
@@ -207,7 +207,8 @@ async fn roles_of_auth0_open_no_endpoint_and_never_merge() {
     source.list("/api/v2/roles").insert(0, json!({ "id": "rol_0", "name": "billing_manager" }));
     source.list("/api/v2/organizations/org_acme/members")[2]["roles"] = json!([{ "id": "rol_0" }]);
     source.list("/api/v2/organizations/org_acme/members").remove(0);
-    let only_bo = file(&node, [json!({ "user_id": "auth0|bo", "email": "bo@acme.example" })]);
+    let bo = json!({ "user_id": "auth0|bo", "email": "bo@acme.example", "blocked": false, "multifactor": [] });
+    let only_bo = file(&node, [bo]);
     run(source.import().await.and(only_bo).and("--owner-role=billing_manager"), &node).await;
     let later = Export::of(&node, "default").await;
     assert_eq!(later.line("billing_manager"), export.line("billing_manager"));
@@ -337,7 +338,10 @@ async fn what_clerk_takes_away_ends_and_its_file_alone_lifts_nothing() {
         export.line("org_acme")["domains"][2],
         json!({ "domain": "globex.example", "verified": true })
     );
-    assert_eq!(run(import(&node, "clerk", &csv), &node).await["suspended"], 2);
+    assert_eq!(
+        run(import(&node, "clerk", &csv).and("--allow-lost-factors"), &node).await["suspended"],
+        2
+    );
     fs::write(&csv, "id,primary_email_address,banned\nuser_ed,ed@acme.example,false\n").unwrap();
     assert_eq!(
         run(import(&node, "clerk", &csv).and("--allow-lost-factors"), &node).await["suspended"],

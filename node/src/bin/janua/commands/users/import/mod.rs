@@ -76,7 +76,7 @@ pub struct Import {
     /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
     #[arg(long = "provider", value_name = "OLD=NEW", value_parser = old_and_new)]
     providers: Vec<(String, String)>,
-    /// Do not suspend users whose second factors cannot be imported, and accept files that list no factors; these users can then sign in with only a password
+    /// Do not suspend users whose second factors cannot be imported, and accept files that show no factors or no bans; these users can then sign in with only a password
     #[arg(long)]
     allow_lost_factors: bool,
     /// Overwrite existing users, organizations and roles with the data of the source. This undoes changes made in Janua, so use it only until you switch over
@@ -111,14 +111,17 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
             export.tenant.notes.decisions.push(WITHOUT_API.into());
         }
     }
-    if let Some(better) = export.tenant.better_export {
+    // The users of Clerk's API replace those of its file.
+    let reads_users = command.from == SourceName::Clerk && command.api.is_some();
+    if let Some(hidden) = export.tenant.hidden.take().filter(|_| !reads_users) {
+        let loss = hidden.describe();
         if !command.allow_lost_factors {
             return Err(Failure::Usage(format!(
-                "the files do not show second factors, so the password alone would open every account. Import {better}. To accept the loss, pass --allow-lost-factors"
+                "{loss}. {}. To accept the loss, pass --allow-lost-factors",
+                hidden.remedy
             )));
         }
-        let note = "second factors: the files do not show them";
-        export.tenant.notes.differences.push(note.into());
+        export.tenant.notes.decisions.insert(0, loss.into());
     }
     let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
     summary.counts_only_users = command.from == SourceName::Keycloak;
