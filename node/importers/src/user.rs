@@ -142,14 +142,6 @@ impl ImportLine {
         self.required_actions.get_or_insert_default().insert(name.into());
     }
 
-    /// True if the line has a cause of a suspension.
-    pub fn may_suspend(&self) -> bool {
-        self.suspended == true
-            || self.totp_secret.is_some()
-            || self.sso_only == Some(true)
-            || !self.suspend_for.is_empty()
-    }
-
     /// Gives each of these fields the empty value, if it has none. An absent field would keep the value of an earlier
     /// import, such as a role in `appMetadata` that the source has taken away.
     pub fn state_empty_values(&mut self, fields: &[ProfileField]) {

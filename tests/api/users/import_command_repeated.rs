@@ -140,7 +140,7 @@ async fn a_user_whom_the_command_rejects_is_still_suspended() {
         let problems =
             result(&import(&node, "keycloak", &file).and(OVERWRITE).run().await)["problems"]
                 .to_string();
-        assert_eq!(problems.contains("may be suspended"), !is_enabled, "{problems}");
+        assert_eq!(problems.contains("is suspended"), !is_enabled, "{problems}");
         assert_eq!(user(&node, "bob").await["status"], status);
     }
 }

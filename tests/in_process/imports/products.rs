@@ -222,7 +222,7 @@ async fn a_membership_or_domain_that_its_list_lacks_always_ends() {
                 .starts_with("failed")
         );
         assert_eq!(tenant.role_of_ada().await, Value::Null, "a failed line adds no member");
-        assert_eq!(tenant.line(member(&["admin"])).await, "updated");
+        assert_eq!(tenant.line(member(&["admin"])).await, "updated still_suspended suspended");
         assert!(
             tenant
                 .line(ada(&json!({ "email": email, "memberships": [] })))
@@ -231,6 +231,7 @@ async fn a_membership_or_domain_that_its_list_lacks_always_ends() {
         );
         assert_eq!(tenant.role_of_ada().await, Value::Null, "the user escapes no removal");
     }
+    tenant.call("POST /users/ADA/reactivate", json!({})).await;
     tenant.call("POST /organizations", json!({ "name": "Own", "ownerId": ADA })).await;
     assert_eq!(tenant.import(&lines).await, ["unchanged"; 2], "this organization has no former id");
 }
@@ -274,9 +275,9 @@ async fn a_bad_line_fails_alone_and_a_bad_value_is_left_out() {
         (bo(json!(["auditor"])), "unchanged validation_error membership_lost"),
         (bo(json!(["member", "No key"])), "updated validation_error"),
         (with(bo(json!(["member"])), &json!({ "id": "cy", "email": "cy@example.com" })), "created"),
-        (ada(&json!({ "ssoOnly": "yes" })), "failed validation_error"),
         (ada(&json!({ "memberships": "none" })), "unchanged validation_error"),
         (member(&["unknown"]), "updated validation_error"),
+        (ada(&json!({ "ssoOnly": "yes" })), "failed validation_error suspended"),
     ] {
         assert_eq!(tenant.line(line.clone()).await, expected, "{line}");
     }

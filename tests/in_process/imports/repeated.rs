@@ -224,36 +224,36 @@ async fn a_list_that_is_present_is_complete_and_an_absent_one_changes_nothing() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_invalid_line_fails_and_still_suspends() {
-    for mut line in
-        [json!({ "suspended": true }), json!({ "totpSecret": SECRET }), json!({ "hasTotp": true })]
-    {
-        let bo = Move::of(json!({})).await;
-        assert!(!bo.suspends(json!({ "email": "a%x@example.com" })).await);
-        line["email"] = "a%x@example.com".into();
-        assert_eq!(bo.import(line).await["result"], "failed");
-        assert_eq!(bo.user().await["status"], "suspended");
+async fn each_failed_line_suspends_its_account_if_the_import_overwrites() {
+    let bo = Move::of(json!({ "appMetadata": { "role": "admin" } })).await;
+    bo.0.register("cy@example.com").await;
+    for fields in [
+        json!({ "email": "cy@example.com" }),
+        json!({ "email": "a%x@example.com", "passwordHash": OTHER_HASH, "appMetadata": {} }),
+        json!({ "unknown": 1 }),
+        json!({ "firstName": "\0" }),
+    ] {
+        assert_eq!(bo.import_with("", &fields).await["result"], "failed");
+        assert_eq!(bo.user().await["status"], "active", "only overwrite changes an account");
+        assert!(bo.suspends(fields).await);
+        assert_eq!(bo.user().await["appMetadata"]["role"], "admin");
+        bo.act("reactivate").await;
     }
+    assert!(!bo.suspends(json!({ "email": "boris@example.com" })).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_failed_line_suspends_an_account_that_would_keep_other_access() {
-    for email in ["cy@example.com", "a%x@example.com"] {
-        let bo = Move::of(json!({ "appMetadata": { "role": "admin" } })).await;
-        bo.0.register("cy@example.com").await;
-        assert!(!bo.suspends(json!({ "email": email, "firstName": "Boris" })).await);
-        for mut fields in [
-            json!({ "passwordHash": OTHER_HASH }),
-            json!({ "passwordHash": null, "hasPassword": false }),
-            json!({ "appMetadata": {} }),
-        ] {
-            fields["email"] = email.into();
-            assert_eq!(bo.import_with("", &fields).await["result"], "failed");
-            assert_eq!(bo.user().await["status"], "active", "only overwrite changes an account");
-            assert!(bo.suspends(fields).await);
-            assert_eq!(bo.user().await["appMetadata"]["role"], "admin");
-            bo.act("reactivate").await;
-        }
+async fn users_who_swap_their_addresses_do_not_enter_the_account_of_the_other() {
+    let server = TestServer::new().await;
+    let lines = |emails: [&str; 2]| {
+        [1, 2].map(|id| json!({ "id": id, "email": emails[id - 1], "emailVerified": true }))
+    };
+    import_with(&server, "", &lines([EMAIL, "cy@example.com"])).await;
+    let swapped = import_with(&server, "overwrite=true", &lines(["cy@example.com", EMAIL])).await;
+    assert_eq!(swapped["failed"], 2);
+    assert!(swapped["errors"][0]["message"].as_str().unwrap().contains("is suspended"));
+    for id in ["1", "2"] {
+        assert_eq!(user(&server, id).await["status"], "suspended");
     }
 }
 

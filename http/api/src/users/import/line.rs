@@ -54,18 +54,6 @@ const ESSENTIAL_FIELDS: [&str; 10] = [
 const REMOVABLE_FIELDS: [&str; 7] =
     ["avatar", "email", "firstName", "lastName", "locale", "phoneNumber", "username"];
 
-/// Fields that identify the user of an invalid line, or suspend that user.
-const SUSPENSION_FIELDS: [&str; 8] = [
-    "externalId",
-    "formerId",
-    "id",
-    "requiredActions",
-    "ssoOnly",
-    "suspendFor",
-    "suspendOnce",
-    "suspended",
-];
-
 impl LineFormat for ImportLine {
     fn read(fields: Fields, losses: &mut Vec<Detail>) -> Result<ForeignLine, Error> {
         Ok(ForeignLine::User(read(fields, losses)?.into()))
@@ -144,37 +132,34 @@ fn retain_valid_entries(fields: &mut Fields, losses: &mut Vec<Detail>) {
 
 /// Reads the invalid line of a user as one without an email address and a username, which can only take access away.
 ///
-/// All its values count if only the address is invalid, because the user can choose that. Any other mistake may be in
-/// each line of a script, so only the causes of a suspension count then.
+/// All its values count if only the address is invalid, because the user can choose that. Otherwise only its ids do.
 pub fn restrictions(
     fields: Fields,
     read: fn(Fields, &mut Vec<Detail>) -> Result<ForeignUser, Error>,
 ) -> Option<ForeignLine> {
     let mut user = match read(with_valid_email(fields.clone()), &mut Vec::new()) {
         Ok(user) => user,
-        Err(_) => read_suspension(fields)?,
+        Err(_) => read_ids(fields)?,
     };
     let account = &mut user.account;
     account.email = None;
     account.username = None;
+    account.protections.is_blocked = true;
     let is_identified = account.former_id.is_some() || account.kept_id.is_some();
     is_identified.then(|| ForeignLine::User(user.into()))
 }
 
-/// Reads the ids and the causes of a suspension from the invalid line of a user.
-fn read_suspension(mut fields: Fields) -> Option<ForeignUser> {
+/// Reads the valid ids in the invalid line of a user.
+fn read_ids(mut fields: Fields) -> Option<ForeignUser> {
     take_user_type(&mut fields).then_some(())?;
     convert_numeric_ids(&mut fields);
-    let has_app =
-        has_value(&fields, "totpSecret") || fields.get("hasTotp") == Some(&Value::Bool(true));
     let parse_part = |part| parse(&with_valid_email(part)).ok();
     fields.retain(|name, value| {
-        SUSPENSION_FIELDS.contains(&name.as_str())
+        ["externalId", "formerId", "id"].contains(&name.as_str())
             && parse_part(Fields::from_iter([(name.clone(), value.clone())])).is_some()
     });
     let mut user = parse_part(fields)?;
     user.account.required_actions = None;
-    user.account.protections.has_second_factor |= has_app;
     Some(user)
 }
 

@@ -42,6 +42,7 @@ pub struct ImportQuery {
     report: bool,
     /// Lets each line replace what it states of an existing user, organization, role or permission. An account that has
     /// signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+    /// With it, a line that fails suspends its account.
     overwrite: bool,
     /// Suspends no user for the loss of a second factor. The password alone then sets up a new one.
     allow_lost_factors: bool,
@@ -161,13 +162,16 @@ async fn import_lines<T: LineFormat>(
                 .count_failure(line.number(), &Error::invalid(vec![Detail::new("line", message)]));
             continue;
         }
-        let fields = || json::decode_fields(line.content()?);
+        let fields = line.content().and_then(json::decode_fields);
         let mut losses = Vec::new();
-        let (content, losses) = match fields().and_then(|fields| T::read(fields, &mut losses)) {
+        let (content, losses) = match fields.and_then(|fields| T::read(fields, &mut losses)) {
             Ok(content) => (Some(content), Some(losses)),
             Err(error) => {
                 summary.add_failure(line.number(), &error);
-                (fields().ok().filter(|_| query.overwrite).and_then(T::read_restrictions), None)
+                // The strict parser may have refused a value that the user has chosen.
+                let content = line.content().ok().filter(|_| query.overwrite);
+                let fields = content.and_then(|content| serde_json::from_slice(content).ok());
+                (fields.and_then(T::read_restrictions), None)
             }
         };
         if let Some(content) = content {

@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 const MAX_ERRORS: usize = 1000;
 
 const UNAPPLIED: &str =
-    "The account is suspended, because its credentials, groups or appMetadata differ from the line";
+    "The account is suspended, because it keeps values that the source may have replaced";
 
 /// Result of an import. If the API key expires or is revoked during the import, the request fails
 /// with 401. Lines that were imported before remain.

@@ -12,7 +12,7 @@ use crate::identity::roles::RoleKey;
 
 /// Effect of one line. Append-only.
 ///
-/// A line of an existing account that fails for one of its values can still suspend it, and end its memberships.
+/// If the import overwrites, a failed line still suspends its account, and can end its memberships.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ImportResult {
     Created,
@@ -69,7 +69,7 @@ pub enum ImportLoss {
     MappedRoles { first: RoleKey, count: u32 },
     /// The role mapping is invalid, and is left out.
     RoleMapping(Rejection),
-    /// The line has failed, and states other access than the account has, so the account is suspended.
+    /// The line has failed, so the account is suspended.
     Unapplied,
 }
 

@@ -173,8 +173,11 @@ impl<'a> Batches<'a> {
                 Some(Subject::User(mut user)) if user.is_rejected() => {
                     if result?.suspended == Some(true) {
                         user.line.suspended = true.into();
+                        for problem in user.problems.iter_mut().filter(|it| !it.code.is_loss()) {
+                            problem.message += "; the account from an earlier import is suspended";
+                        }
                     }
-                    self.report(*user, None, Outcome::Failed)?
+                    self.summary.add_user(*user, None, Outcome::Failed)?
                 }
                 Some(Subject::User(user)) => self.add_user(*user, result?)?,
                 Some(Subject::Resource(mut resource)) => {
@@ -204,22 +207,7 @@ impl<'a> Batches<'a> {
         if !user.is_rejected() {
             user.line.suspended = result.suspended.into();
         }
-        self.report(user, result.id, outcome)
-    }
-
-    /// Adds a user to the summary. A failed or skipped line can still suspend.
-    fn report(
-        &mut self,
-        mut user: ExportedUser,
-        id: Option<String>,
-        outcome: Outcome,
-    ) -> Result<(), Failure> {
-        if self.upload.overwrites && user.is_rejected() && user.line.may_suspend() {
-            for problem in &mut user.problems {
-                problem.message += "; an account from an earlier import may be suspended now";
-            }
-        }
-        self.summary.add_user(user, id, outcome)
+        self.summary.add_user(user, result.id, outcome)
     }
 
     /// Writes the progress to standard error. A terminal shows it on one line.

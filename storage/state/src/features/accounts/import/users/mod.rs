@@ -2,6 +2,7 @@
 
 mod credentials;
 mod suspension;
+mod v3;
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ pub use suspension::Protections;
 
 use super::{
     ImportLoss, ImportOptions, ImportOutcome, ImportResult, ImportedMembership, change_existing,
-    memberships, rejection_of,
+    memberships,
 };
 use crate::features::accounts::UpdateAccount;
 use crate::frame::command::{ApplyError, Command, Rejection};
@@ -140,24 +141,34 @@ impl ImportedUser {
         } else {
             holders.conflict(found.as_ref().map(id_of))
         };
-        match (found, failure) {
-            (None, None) => self.create(context, options),
-            (None, Some(failure)) => Ok(failure.into()),
-            (Some(user), None) => self.update(context, options, user),
-            (Some(user), Some(failure)) => {
-                let outcome = change_existing(context, options, |context, losses| {
-                    self.restrict(context, options, &user, losses)
-                })?;
-                Ok(ImportOutcome { losses: outcome.losses, ..failure.into() })
+        let Some(user) = found else {
+            return failure.map_or_else(|| self.create(context, options), |it| Ok(it.into()));
+        };
+        let is_v3 = context.version()? < 4;
+        let failure = match failure {
+            Some(failure) => failure,
+            None => {
+                let outcome = self.update(context, options, user.clone())?;
+                if is_v3 || !matches!(outcome.result, ImportResult::Rejected(_)) {
+                    return Ok(outcome);
+                }
+                outcome.result
             }
+        };
+        if !is_v3 && !options.overwrites {
+            return Ok(failure.into());
         }
+        let restrict = if is_v3 { Self::restrict_v3 } else { Self::restrict };
+        let outcome = change_existing(context, options, |context, losses| {
+            restrict(&self, context, options, &user, losses)
+        })?;
+        Ok(ImportOutcome { losses: outcome.losses, ..failure.into() })
     }
 
-    /// Takes access away from an account whose line has failed.
+    /// Suspends the account of a failed line, and ends the memberships that the line lacks.
     ///
-    /// Decision: a failed line gives nothing, but it ends memberships, and suspends the account if that would keep any
-    /// other access. A user could otherwise evade a ban or a demotion by choosing a taken or invalid email address at
-    /// the source, and a thief could keep a replaced password.
+    /// Decision: the cause does not matter. The account keeps values that the source has replaced, such as an email
+    /// address that belongs to somebody else by now. That person could otherwise sign in to it by email.
     fn restrict(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -168,33 +179,11 @@ impl ImportedUser {
         if let Some(list) = &self.memberships {
             memberships::set_existing(context, list, &user.profile, losses)?;
         }
-        // The flag of another address says nothing about the present one, unless it shows a new proof.
-        let email_verified = self.email_verified.filter(|is_verified| *is_verified);
-        let mut line = Self { email: None, has_no_email: false, email_verified, ..self.clone() };
-        let savepoint = context.savepoint();
-        let rejection = rejection_of(line.try_access(context, user))?;
-        if rejection.is_some() || context.has_changed_since(&savepoint)? {
-            line.protections.is_blocked = true;
-            losses.push(ImportLoss::Unapplied);
-        }
-        context.roll_back(savepoint);
-        line.protect(context, options, id_of(user), losses).map(drop)
-    }
-
-    /// Applies the credentials, the groups and `appMetadata`. The caller only learns whether they differ.
-    fn try_access(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-        user: &User,
-    ) -> Result<(), ApplyError> {
-        let id = id_of(user);
-        self.set_credentials(context, user, &mut Vec::new())?;
-        if let Some(list) = &self.groups {
-            memberships::set_groups(context, list, id, &mut Vec::new())?;
-        }
-        let update =
-            UpdateAccount { app_metadata: self.app_metadata.clone(), ..UpdateAccount::of(id) };
-        update.apply(context).map(drop)
+        let protections = Protections { is_blocked: true, ..self.protections };
+        losses.push(ImportLoss::Unapplied);
+        Self { protections, ..self.clone() }
+            .protect(context, options, id_of(user), losses)
+            .map(drop)
     }
 
     /// Finds the account of an earlier import. `holder` is the account with the email address, else with the username.
