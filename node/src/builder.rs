@@ -52,6 +52,8 @@ pub struct Builder {
     pub(crate) hooks: Handlers,
     pub(crate) dev_server_token: Option<SecretHash>,
     pub(crate) has_sample_figures: bool,
+    /// True for a node of a test or of a developer, who reads its outbox at any public URL.
+    pub(crate) is_outbox_read: bool,
 }
 
 impl Builder {
@@ -245,7 +247,7 @@ impl Builder {
     /// Makes the node a development server, whose console opens with the token that has this hash.
     #[doc(hidden)]
     pub fn dev_server(self, token: SecretHash, has_sample_figures: bool) -> Self {
-        Self { dev_server_token: Some(token), has_sample_figures, ..self }
+        Self { dev_server_token: Some(token), has_sample_figures, is_outbox_read: true, ..self }
     }
 
     /// First step of `start`. The program sets up its log before the next one.

@@ -132,6 +132,7 @@ impl Builder {
         let defaults =
             SETTINGS.map(|(key, value)| Input::Value(Source::Code, key.into(), value.into()));
         self.inputs.splice(..0, defaults);
+        self.is_outbox_read = true;
         let free_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
         let builder = self.data_dir(directory.path()).cluster_address(free_port);
         let isolating = [

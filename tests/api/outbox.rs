@@ -5,6 +5,7 @@ use janua_tests::node::answer;
 use janua_tests::response::{has_exactly, unix_seconds};
 use janua_tests::smtp::{self, MailServer};
 use janua_tests::users::PASSWORD;
+use janua_tests::visitor::Visitor;
 use janua_tests::{Node, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -66,6 +67,58 @@ async fn a_log_of_a_public_address_names_no_link() {
     node.log.wait_for(&mail.subject).await;
     assert!(!node.log.text().contains(&mail.token()), "a secret is on the log");
     assert!(node.log.text().contains("mail delivery is off"), "start-up warns about it");
+}
+
+#[tokio::test]
+#[ignore = "needs pip"]
+async fn a_public_node_offers_mail_only_while_it_can_deliver_it() {
+    let server = MailServer::start(&smtp::Setup::default()).await;
+    let node = Node::with("http.public_url", "https://id.example.com")
+        .with("outbound.allow_private_addresses", true)
+        .start()
+        .await;
+    node.configure(json!({ "login": { "methods": ["password", "magicLink", "emailCode"] } })).await;
+    let alice = node.register("alice").await;
+    let requests = async || {
+        let mut answers = Vec::new();
+        for path in ["password/forgot", "magic-link/send", "email-code/send", "verify-email/send"] {
+            answers.push(
+                node.api.post(&format!("/auth/{path}"), json!({ "email": alice.email })).await,
+            );
+        }
+        answers.push(alice.session.post("/users/me/verify-email/send", json!({})).await);
+        answers.push(alice.session.put("/users/me", json!({ "email": "new@example.com" })).await);
+        let user = format!("/users/{}", alice.id);
+        answers.push(node.manage(Method::POST, &format!("{user}/welcome"), json!({})).await);
+        let kind = json!({ "kind": "password_reset" });
+        answers.push(node.manage(Method::POST, &format!("{user}/mails"), kind).await);
+        answers
+    };
+    let offers = async || {
+        let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
+        visitor.submit("/ui/sign-in", &[("email", &alice.email)]).await;
+        let mut pages = visitor.page.text.clone();
+        visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
+        visitor.go_to("/ui/profile").await;
+        visitor.expect_text(&alice.email);
+        pages += &visitor.page.text;
+        ["/ui/forgot", "/ui/magic-link", "verify-email", "change-email", "we sent"]
+            .map(|offer| pages.contains(offer))
+    };
+
+    for answer in requests().await {
+        answer.expect_error(409, "mail_not_configured");
+    }
+    assert_eq!(offers().await, [false; 5]);
+    let notice = Visitor::open(&node, "/ui/done/check-mail").await;
+    notice.expect_text("cannot send emails");
+
+    node.configure(json!({ "mail": { "smtpUrl": server.url("") } })).await;
+    assert_eq!(offers().await, [true; 5]);
+    for answer in requests().await {
+        assert_ne!(answer.code(), "mail_not_configured");
+    }
+    server.mail_to(&alice.email).await;
 }
 
 #[tokio::test]

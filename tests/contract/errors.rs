@@ -38,6 +38,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_organizations().boxed_local(),
         of_domains().boxed_local(),
         of_breaches().boxed_local(),
+        of_mail().boxed_local(),
         of_webhooks().boxed_local(),
         of_hooks().boxed_local(),
         of_ldap().boxed_local(),
@@ -265,6 +266,11 @@ async fn of_breaches() -> Vec<(u16, String)> {
     let node = Node::with("passwords.breach_url", breaches.url()).start().await;
     node.configure(json!({ "passwords": { "breachCheck": true } })).await;
     vec![met(node.api.registration("eve@example.com", BREACHED).await)]
+}
+
+async fn of_mail() -> Vec<(u16, String)> {
+    let node = Node::with("http.public_url", "https://id.example.com").start().await;
+    vec![met(node.api.post("/auth/password/forgot", json!({ "email": "eve@example.com" })).await)]
 }
 
 async fn of_hooks() -> Vec<(u16, String)> {

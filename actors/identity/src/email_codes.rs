@@ -42,6 +42,7 @@ impl<'a> EmailCodes<'a> {
         email: &EmailAddress,
         link: Option<&PostLoginRedirect>,
     ) -> Result<(MailRequested, Secret), RequestError> {
+        self.tenant.require_mail().await?;
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::EmailCode);
         let requested = protected.propose_with(context, async {
             let node = self.tenant.node();

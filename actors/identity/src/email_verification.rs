@@ -58,6 +58,7 @@ impl<'a> EmailVerification<'a> {
         caller: &SessionCaller,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
+        self.tenant.require_mail().await?;
         let context = &context.by(caller);
         let requested = self.tenant.propose_with(context, async {
             let profile = &caller.active.user.profile;
@@ -79,6 +80,7 @@ impl<'a> EmailVerification<'a> {
         email: &EmailAddress,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
+        self.tenant.require_mail().await?;
         let name = self.tenant.first_name(email).await?;
         let email = email.as_str();
         let name = name.as_deref();
@@ -222,6 +224,7 @@ impl<'a> EmailVerification<'a> {
         email: &EmailAddress,
         password: Option<Plaintext>,
     ) -> Result<Profile, RequestError> {
+        self.tenant.require_mail().await?;
         let context = &context.by(caller);
         let requested = self.tenant.propose_with(context, async {
             let permit = Reauthentication::of(self.tenant)

@@ -67,6 +67,7 @@ impl<'a> MagicLinks<'a> {
         request: LinkRequest,
     ) -> Result<MailRequested, RequestError> {
         let LinkRequest { email, post_login_redirect, ttl } = request;
+        self.tenant.require_mail().await?;
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::MagicLink);
         let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(&email).await?;

@@ -52,6 +52,7 @@ impl<'a> PasswordReset<'a> {
         email: &EmailAddress,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
+        self.tenant.require_mail().await?;
         let protected = ProofOfWork::of(self.tenant, ProtectedAction::PasswordReset);
         let requested = protected.propose_with(context, async {
             let name = self.tenant.first_name(email).await?;
@@ -114,6 +115,7 @@ impl<'a> PasswordReset<'a> {
             let rule = "must contain password for a welcome mail";
             return Err(RequestError::field("settings.login.methods", rule));
         }
+        self.tenant.require_mail().await?;
         let redirect = PostLoginRedirect::default();
         let mail =
             self.tenant.token_mail(MailKind::Welcome, email, name, WELCOME_TTL, &redirect).await?;

@@ -2,6 +2,7 @@
 //!
 //! If no server is configured, mails are stored for the operator to read, and mentioned in the log.
 //! Only then may the log contain their links, and only while the cluster has a loopback address.
+//! Elsewhere a stored mail reaches nobody, so a request whose purpose is a mail is refused.
 
 mod limits;
 mod message;
@@ -32,6 +33,7 @@ pub use tenant_mailer::{TenantMailer, TestResult};
 use crate::error::{Detail, RequestError};
 use crate::runtime::LocalNode;
 use crate::settings::Mail;
+use crate::tenant::TenantRef;
 
 /// Configuration of mail delivery.
 #[derive(Debug, Clone)]
@@ -48,6 +50,8 @@ pub struct Options {
     pub default_tenant: Option<TenantId>,
     /// True if the log contains the links of stored mails.
     pub logs_links: bool,
+    /// True if a developer or a test reads the stored mails, so that they count as delivered.
+    pub is_outbox_read: bool,
 }
 
 impl Default for Options {
@@ -61,6 +65,7 @@ impl Default for Options {
             link_base_url,
             default_tenant,
             logs_links: true,
+            is_outbox_read: true,
         }
     }
 }
@@ -73,6 +78,11 @@ impl Options {
             Some(name) => relay.named(name.clone()),
             None => relay,
         })
+    }
+
+    /// True if the mails of a tenant with these settings can reach their recipients.
+    pub fn can_deliver(&self, settings: &Mail) -> bool {
+        self.relay.is_some() || self.is_outbox_read || settings.has_own_delivery()
     }
 
     /// Returns the way of new mails. Without a mail server, they are stored.
@@ -100,6 +110,17 @@ pub(crate) fn check(settings: &Mail) -> Result<(), RequestError> {
         return Err(RequestError::field("settings.mail.locale", rule));
     }
     Ok(())
+}
+
+impl TenantRef {
+    /// Refuses a request whose purpose is a mail, unless the tenant can deliver one.
+    pub async fn require_mail(&self) -> Result<(), RequestError> {
+        if self.node().mail.can_deliver(&self.settings().await?.mail) {
+            Ok(())
+        } else {
+            Err(Rejection::MailNotConfigured.into())
+        }
+    }
 }
 
 impl LocalNode {

@@ -19,7 +19,8 @@ use utoipa::ToSchema;
 pub fn capability() -> Capability {
     Capability::new(vec![
         post("/users/me/verify-email/send", Access::Session, Limit::Api, send)
-            .describes("Send a verification mail to the current user"),
+            .describes("Send a verification mail to the current user")
+            .errors(&[Code::MailNotConfigured]),
         post("/users/me/verify-email/confirm", Access::Session, Limit::Api, confirm)
             .describes("Verify the current user's address with a mailed token")
             .errors(&[Code::RegistrationDomainNotAllowed, Code::SsoRequired])
@@ -40,7 +41,7 @@ pub fn capability() -> Capability {
             ]),
         post("/auth/verify-email/send", Access::Public, Limit::Authentication, send_link)
             .describes("Send a verification mail to an unverified address, without a login")
-            .errors(&[Code::ChallengeRequired]),
+            .errors(&[Code::ChallengeRequired, Code::MailNotConfigured]),
     ])
 }
 

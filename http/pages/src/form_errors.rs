@@ -68,9 +68,15 @@ pub fn text(error: &Error, frame: &Frame) -> Option<String> {
     if let Some(message) = error.hook_message() {
         return Some(message.into());
     }
-    if error.code() == Code::InvalidCredentials && frame.hides_accounts {
+    if error.code() == Code::InvalidCredentials
+        && frame.hides_accounts
+        && !frame.offers.lacks_delivery
+    {
         // Every visitor sees this text, so it reveals nothing about a single address.
         return Some(frame.t.credentials_hidden.clone());
+    }
+    if error.code() == Code::EmailNotVerified && frame.offers.lacks_delivery {
+        return Some(frame.t.verify_no_mail.clone());
     }
     if error.code() == Code::RegistrationDomainNotAllowed {
         return Some(frame.t.error.registration_domain.clone());

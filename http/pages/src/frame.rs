@@ -60,17 +60,21 @@ pub struct Offers {
     pub magic_link: bool,
     pub email_code: bool,
     pub passkey: bool,
+    /// True if no mail would arrive. A page then offers none, and announces none.
+    pub lacks_delivery: bool,
 }
 
 impl Offers {
-    fn of(settings: &Settings) -> Self {
+    /// Returns the methods of a tenant, without those that need a mail unless it can be delivered.
+    pub(crate) fn of(settings: &Settings, can_deliver: bool) -> Self {
         let has = |method| settings.login.methods.contains(&method);
         Self {
             password: has(LoginMethod::Password),
-            password_reset: has(LoginMethod::Password) && settings.passwords.reset,
-            magic_link: has(LoginMethod::MagicLink),
-            email_code: has(LoginMethod::EmailCode),
+            password_reset: has(LoginMethod::Password) && settings.passwords.reset && can_deliver,
+            magic_link: has(LoginMethod::MagicLink) && can_deliver,
+            email_code: has(LoginMethod::EmailCode) && can_deliver,
             passkey: has(LoginMethod::Passkey),
+            lacks_delivery: !can_deliver,
         }
     }
 
@@ -223,7 +227,6 @@ impl Frame {
         Self {
             branding: PageBranding::of(settings),
             min_password_length: settings.passwords.min_length(),
-            offers: Offers::of(settings),
             has_bot_protection: settings.bot_protection != BotProtection::Off,
             registration_is_open: settings.registration.is_open(),
             needs_invitation: matches!(settings.registration, Registration::Invite),
@@ -233,6 +236,20 @@ impl Frame {
             passkey_origins: origins.collect::<Vec<_>>().join(" "),
             catalogue: settings.texts.clone(),
             ..Self::plain(t)
+        }
+    }
+
+    /// Returns a text about a verification mail, or else the advice for a visitor whom no mail would reach.
+    pub fn about_verification<'a>(&'a self, text: &'a str) -> &'a str {
+        if self.offers.lacks_delivery { &self.t.verify_no_mail } else { text }
+    }
+
+    /// Returns title and text of the page for a user who has to verify the email address before a login.
+    pub(crate) fn verification_notice(&self) -> (&String, &String) {
+        if self.offers.lacks_delivery {
+            (&self.t.verify_title, &self.t.verify_no_mail)
+        } else {
+            (&self.t.check_mail_title, &self.t.check_mail_lead)
         }
     }
 

@@ -132,7 +132,8 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
             Notice::new(frame, &t.mail_sent_title, lines).with_back_link()
         }
         Some("check-mail") => {
-            Notice::new(frame, &t.check_mail_title, [&t.check_mail_lead]).with_back_link()
+            let (title, lead) = frame.verification_notice();
+            Notice::new(frame, title, [lead]).with_back_link()
         }
         Some("pending") => {
             Notice::new(frame, &t.pending_title, [&t.error.approval_required]).with_back_link()

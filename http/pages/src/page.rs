@@ -28,7 +28,7 @@ use super::account::navigation;
 use super::cookies::Cookie;
 use super::form;
 use super::form_errors::FormErrors;
-use super::frame::Frame;
+use super::frame::{Frame, Offers};
 use super::hosted_flow::{HostedFlow, parameter};
 use super::person::Person;
 use super::texts::fill;
@@ -141,6 +141,7 @@ impl Page {
             form_token: cookie.unwrap_or_else(draw),
             visitor: session.map(|caller| Person::of(&caller.active.user.profile)),
             tenant_path: format!("/tenants/{}", owner.id()),
+            offers: Offers::of(&settings, owner.node().mail.can_deliver(&settings.mail)),
             ..Frame::of(&settings, texts)
         };
         let host = call.app.settings.host_application.as_ref().filter(|url| {

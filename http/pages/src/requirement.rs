@@ -122,6 +122,10 @@ impl<'a> Requirement<'a> {
             AccessStep::UsePasskey => {
                 (&t.passkey_title, &t.passkey_lead, vec![self.passkey_link()])
             }
+            AccessStep::VerifyEmail if frame.offers.lacks_delivery => {
+                let again = link(frame.flow.to(self.action), &t.verify_continue);
+                (&t.verify_title, &frame.t.verify_no_mail, vec![again])
+            }
             AccessStep::VerifyEmail => {
                 let is_sent = is_sent(query);
                 self.done = is_sent.then_some(t.verify_sent.as_str());
@@ -207,6 +211,7 @@ impl Page {
         if is_sent(&call.query)
             || call.is_head
             || self.frame.has_errors()
+            || self.frame.offers.lacks_delivery
             || session.is_impersonated()
         {
             return Ok(None);

@@ -30,7 +30,7 @@ use utoipa::ToSchema;
 
 use super::assets::STYLE_SHEET;
 use super::form_errors::FormErrors;
-use super::frame::Frame;
+use super::frame::{Frame, Offers};
 use super::hosted_flow::{HostedFlow, parameter};
 use super::magic_link::send_mail;
 use super::page::Page;
@@ -325,7 +325,8 @@ pub async fn preview(
     let texts = settings.texts.select(language.into_iter().chain([page.frame.t.tag.as_str()]));
     let theme = settings.branding.colour().map(Colour::style_sheet).unwrap_or_default();
     let preview_style = Some(format!("{STYLE_SHEET}{theme}"));
-    page.frame = Frame { scheme, preview_style, ..Frame::of(settings, texts) };
+    let offers = Offers::of(settings, page.owner.node().mail.can_deliver(&settings.mail));
+    page.frame = Frame { scheme, preview_style, offers, ..Frame::of(settings, texts) };
     let frame = &page.frame;
     let providers = provider_buttons(&page).await?;
     let lead = Lead::plain(frame.branded(&frame.t.sign_in_lead));

@@ -363,7 +363,7 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     let (title, lead) = match error {
         "account_link_required" => (&t.link_required_title, &t.link_required_lead),
-        "email_not_verified" => (&t.check_mail_title, &t.check_mail_lead),
+        "email_not_verified" => frame.verification_notice(),
         "identity_already_linked" => (&t.problem_title, &t.provider_taken),
         "account_suspended" => (&t.problem_title, &t.error.account_suspended),
         "member_limit_reached" => {

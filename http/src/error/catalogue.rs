@@ -183,6 +183,10 @@ catalogue! {
     /// The cluster has no store for backups, or is passive after a restore.
     BackupsDisabled() = row(S::CONFLICT, "backups_disabled",
         "The cluster has no store for backups; set backup.directory or backup.bucket");
+    /// Neither the cluster nor the tenant has a way to deliver mail.
+    MailNotConfigured(MailNotConfigured) = row(S::CONFLICT, "mail_not_configured",
+        "No email can be sent, because no mail server is configured; set mail.smtp_url, or the tenant's own delivery")
+        .form(None);
     /// `Last-Event-ID` is from before a restore or a recovery of the tenant.
     EpochChanged(EpochChanged) = row(S::BAD_REQUEST, "epoch_changed",
         "The tenant was restored to an earlier state; load your copy again, and start a new stream");

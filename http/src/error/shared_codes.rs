@@ -25,7 +25,8 @@ pub const SIGN_UP: &[Code] = &[
 ];
 
 /// Codes of endpoints at which anybody requests the mail of a login method.
-pub const LOGIN_MAIL: &[Code] = &[Code::LoginMethodDisabled, Code::ChallengeRequired];
+pub const LOGIN_MAIL: &[Code] =
+    &[Code::LoginMethodDisabled, Code::ChallengeRequired, Code::MailNotConfigured];
 
 /// Codes of endpoints that set a password.
 pub const NEW_PASSWORD: &[Code] = &[Code::WeakPassword, Code::PasswordBreached];

@@ -345,7 +345,7 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
         warnings.push(format!("the cluster key is stored unencrypted in the data directory ({directory}): anyone who copies the directory can read every secret, and can join the cluster if its secret was generated; set storage.key_file or storage.key_secret to encrypt both"));
     }
     if config.mail.smtp_url.is_none() && !config.http.public_url.is_loopback() {
-        warnings.push("mail delivery is off: mails are only kept for GET /admin/outbox until mail.smtp_url is set".into());
+        warnings.push("mail delivery is off: until mail.smtp_url is set, users cannot reset a password or sign in by mail, and other mails are only kept for GET /admin/outbox".into());
     }
     if config.outbound.allow_private_addresses && !config.http.public_url.is_loopback() {
         warnings.push("outbound.allow_private_addresses opens every internal address to every registered user: list the networks of the receivers in outbound.allowed_networks instead".into());

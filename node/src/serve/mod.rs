@@ -118,7 +118,8 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
         let storage = Storage::open(&config, claim, identity, wrapping, http_address).await?;
         shards.get_or_init(|| storage.shards.clone());
         time_mark::load(&config.node.data_dir, &storage.shards, &node_clock);
-        let (runtime, keys) = storage.start(&config, &app, clock, builder.hooks).await?;
+        let (runtime, keys) =
+            storage.start(&config, &app, clock, builder.hooks, builder.is_outbox_read).await?;
         let mut tasks = monitoring.start(&app, &storage.shards);
         tasks.push(time_mark::keep_current(&config.node.data_dir, node_clock).await);
         let running = Running {
@@ -220,8 +221,9 @@ impl Storage {
         app: &App,
         clock: SharedClock,
         hooks: Handlers,
+        is_outbox_read: bool,
     ) -> Result<(Runtime, Option<ClusterSecrets>), Error> {
-        let error = match self.start_actors(config, app, &clock, hooks).await {
+        let error = match self.start_actors(config, app, &clock, hooks, is_outbox_read).await {
             Ok((runtime, key)) => match self.enter_cluster(config, app, &runtime, key, clock).await
             {
                 Ok(keys) => return Ok((runtime, keys)),
@@ -244,6 +246,7 @@ impl Storage {
         app: &App,
         clock: &SharedClock,
         hooks: Handlers,
+        is_outbox_read: bool,
     ) -> Result<(Runtime, Key), Error> {
         let directory = &config.node.data_dir;
         let wrapping = &self.wrapping;
@@ -263,6 +266,7 @@ impl Storage {
         };
         let mut options = wiring::actor_options(config, hooks)?;
         options.outbound.allows_local_providers = app.settings.dev_server_token.is_some();
+        options.mail.is_outbox_read |= is_outbox_read;
         options.acme = wiring::acme(config, app.file_certificate.clone())?;
         let runtime = Runtime::start(self.shards.clone(), key.clone(), clock.clone(), options);
         Ok((runtime.await.map_err(failed)?, key))

@@ -271,6 +271,7 @@ fn mail(config: &Config) -> Result<mail::Options, Error> {
     let public_url = &config.http.public_url;
     let options = mail::Options {
         logs_links: smtp_url.is_none() && public_url.is_loopback(),
+        is_outbox_read: public_url.is_loopback(),
         relay: None,
         authority: authority.transpose()?,
         ehlo_name: config.ehlo_name(),

@@ -124,6 +124,7 @@ impl Users<'_> {
         let invalid = || RequestError::field("kind", "the user has no valid address");
         let email: EmailAddress =
             user.profile.email().and_then(|email| email.parse().ok()).ok_or_else(invalid)?;
+        self.tenant.require_mail().await?;
         let post_login_redirect = PostLoginRedirect::default();
         match mail {
             SupportMail::PasswordReset => {

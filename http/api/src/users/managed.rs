@@ -44,6 +44,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
                 Code::EmailAlreadyExists,
                 Code::UsernameTaken,
                 Code::IdentifierTaken,
+                Code::MailNotConfigured,
             ]),
         post("/users/import", WRITE, Limit::Api, import::users)
             .describes("Import or update users of another system, one JSON object per line"),

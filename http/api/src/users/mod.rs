@@ -51,6 +51,7 @@ fn endpoints() -> Vec<Endpoint> {
         put("/users/me", Access::Session, Limit::Api, update)
             .describes("Update the current user's profile")
             .errors(&[Code::RegistrationDomainNotAllowed, Code::DeniedByHook, Code::HookFailed])
+            .errors(&[Code::MailNotConfigured])
             .errors(REAUTHENTICATION)
             .errors(&[Code::MemberProvisioned, Code::MfaRequired, Code::SsoRequired]),
         delete("/users/me", Access::Session, Limit::Api, remove)

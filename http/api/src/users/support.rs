@@ -56,10 +56,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Revoke one session of a user"),
         post("/users/{userId}/mails", SUPPORT, Limit::Api, send_mail)
             .describes("Send a password reset, a verification or a magic link to a user")
-            .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory]),
+            .errors(&[
+                Code::LoginMethodDisabled,
+                Code::ManagedByDirectory,
+                Code::MailNotConfigured,
+            ]),
         post("/users/{userId}/welcome", WRITE, Limit::Api, send_welcome)
             .describes("Send a welcome mail, whose link sets a password within seven days")
-            .errors(&[Code::ManagedByDirectory, Code::AccountSuspended]),
+            .errors(&[Code::ManagedByDirectory, Code::AccountSuspended, Code::MailNotConfigured]),
         post("/users/{userId}/password-link", WRITE, Limit::Api, create_password_link)
             .describes("Create a link with which a user sets a password; no mail is sent")
             .errors(&[Code::LoginMethodDisabled, Code::ManagedByDirectory, Code::AccountSuspended]),

@@ -39,6 +39,7 @@ struct ProfilePage<'a> {
     /// Text about an address that is not verified; empty if there is none.
     unverified: String,
     /// True if the current address is not verified.
+    is_verified: bool,
     verifies_email: bool,
     /// Current address.
     email: Option<&'a str>,
@@ -168,18 +169,21 @@ async fn render(
     let editable = &settings.account.editable;
     let has_sms = !settings.sms.relay_url.is_empty();
     let edits_phone = editable.contains(&AccountField::PhoneNumber);
+    let has_mail = !page.frame.offers.lacks_delivery;
     let template = ProfilePage {
         page: &page.frame,
         done,
         unverified: unverified
+            .filter(|_| has_mail)
             .map(|email| fill(&t.email_pending, "email", email))
             .unwrap_or_default(),
         email: profile.email(),
         username: profile.username.as_deref(),
-        verifies_email: profile.email.is_some() && !profile.email_verified,
+        is_verified: profile.email_verified,
+        verifies_email: has_mail && profile.email.is_some() && !profile.email_verified,
         shows_phone: edits_phone || profile.phone_number.is_some(),
         verifies_phone: has_sms && profile.phone_number.is_some() && !profile.phone_verified,
-        edits_email: editable.contains(&AccountField::Email),
+        edits_email: has_mail && editable.contains(&AccountField::Email),
         edits_name: editable.contains(&AccountField::Name),
         edits_phone,
         edits_avatar: editable.contains(&AccountField::Avatar),

@@ -296,6 +296,8 @@ pub enum Rejection {
     EventOfOtherSession,
     /// The event at this index names no user of the tenant.
     UnknownUserOfEvent(u32),
+    /// The request asks for a mail, and nothing would deliver it.
+    MailNotConfigured,
 }
 
 impl Rejection {
