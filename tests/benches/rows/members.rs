@@ -111,11 +111,16 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     for _ in 0..effort.rounds {
         rounds.push((large.costs(effort).await, small.costs(effort).await));
     }
-    let names = ["permission check by a server", "page of 10 members", "search by prefix"];
-    for (index, name) in names.into_iter().enumerate() {
+    let rows = [
+        ("permission check by a server", "at most 1.3"),
+        ("page of 10 members", "at most 1.3"),
+        // Its exact total needs the whole index.
+        ("search", "–"),
+    ];
+    for (index, (name, target)) in rows.into_iter().enumerate() {
         let work = format!("{name}, {} members", large.members);
         let costs = rounds.iter().map(|(many, few)| (many[index], few[index]));
-        table.add_costs(&work, costs, FEW, "at most 1.3");
+        table.add_costs(&work, costs, FEW, target);
     }
 }
 

@@ -80,7 +80,8 @@ impl<'a> Audit<'a> {
         let mut events = Vec::new();
         let mut next = None;
         for filter in filters {
-            let request = PageRequest { cursor: before.map(Cursor::at), offset: 0, limit };
+            let cursor = Cursor::at(before.unwrap_or(u64::MAX)).without_count();
+            let request = PageRequest { cursor: Some(cursor), offset: 0, limit };
             let page = self.find_events(filter.clone(), request).await?;
             let end = page.next.and_then(|cursor| cursor.position().try_into().ok());
             next = next.max(end.map(u64::from_be_bytes));

@@ -47,7 +47,7 @@ impl<'a> Members<'a> {
         request: &PageRequest,
     ) -> Result<Page<MemberInfo>, RequestError> {
         let records = self.tenant.read().await?;
-        let is_long = request.offset >= LARGE_OFFSET;
+        let is_long = request.offset >= LARGE_OFFSET || filter.search.is_some();
         let tenant = self.tenant.clone();
         let filter = filter.clone();
         let request = request.clone();

@@ -84,6 +84,11 @@ impl Cursor {
         Self { position: bytes, ..Self::default() }
     }
 
+    /// The same position, for a reader that needs no total.
+    pub fn without_count(self) -> Self {
+        Self { total: Total::AtLeast(0), ..self }
+    }
+
     /// Moves the cursor forward to a position, over records that are no items of the list.
     pub fn advance_to(&mut self, position: &[u8]) {
         if self.position.as_slice() < position {
@@ -192,6 +197,7 @@ impl<T> Page<T> {
 pub struct PageBuilder<'r, T> {
     request: &'r PageRequest,
     max_read: usize,
+    max_counted: usize,
     /// The number of all items, as far as it is known without reading them.
     total: Total,
     /// True if each record is an item, so that the offset can skip records without decoding them.
@@ -215,6 +221,7 @@ impl<'r, T> PageBuilder<'r, T> {
         Self {
             request,
             max_read,
+            max_counted: MAX_RECORDS_COUNTED,
             total: cursor.map(|cursor| cursor.total).unwrap_or_default(),
             is_unfiltered: false,
             items: Vec::new(),
@@ -226,6 +233,11 @@ impl<'r, T> PageBuilder<'r, T> {
             has_more: false,
             is_stopped: false,
         }
+    }
+
+    /// Starts a page of a list that an index decides. A first page reads all of it, so its total is exact.
+    pub fn counting_all(request: &'r PageRequest) -> Self {
+        Self { max_counted: usize::MAX, ..Self::new(request, usize::MAX) }
     }
 
     /// Declares that each record is an item, and sets their stored number. Later pages keep that of the first one.
@@ -249,7 +261,7 @@ impl<'r, T> PageBuilder<'r, T> {
 
     /// Adds the next record; `None` for one that is not in the list. Breaks when nothing more has to be read.
     pub fn add(&mut self, position: &[u8], item: Option<T>) -> ControlFlow<()> {
-        let has_counted_enough = self.has_more && self.read >= MAX_RECORDS_COUNTED;
+        let has_counted_enough = self.has_more && self.read >= self.max_counted;
         if has_counted_enough || self.read - self.skipped == self.max_read {
             self.is_stopped = true;
             return ControlFlow::Break(());

@@ -1,5 +1,6 @@
-//! The events that a query has to read: those that meet the rarest of its conditions, newest first.
+//! The events that a query has to read: those in the lists of all its conditions, newest first.
 
+use std::cmp::Reverse;
 use std::ops::Range;
 
 use janua_base::error::StorageError;
@@ -7,7 +8,7 @@ use janua_base::error::StorageError;
 use super::EventFilter;
 use crate::frame::event_type::{OF_PRODUCT, PRODUCT_PREFIX};
 use crate::frame::view::View;
-use crate::identity::audit::index::{Criterion, EventList};
+use crate::identity::audit::index::{Criterion, EventList, first_position};
 
 /// A part of an index, or of the whole log.
 struct Part<'v> {
@@ -56,13 +57,35 @@ impl<'v> Part<'v> {
         self.positions.end = self.positions.end.saturating_sub(count).max(self.positions.start);
         self.newest = None;
     }
+
+    /// Removes the sequences above this one, and returns true if it is the newest one then.
+    ///
+    /// The steps double, so the number of reads grows with the logarithm of the distance.
+    fn descend_to(&mut self, sequence: u64) -> Result<bool, StorageError> {
+        self.read_newest()?;
+        let mut step = 1;
+        while self.newest > Some(sequence) {
+            if self.lowest_of_newest(step)? > Some(sequence) {
+                self.drop_newest(step);
+            } else {
+                let is_above = |index| Ok(self.lowest_of_newest(index + 1)? > Some(sequence));
+                self.drop_newest(first_position(1, step, is_above)?);
+            }
+            self.read_newest()?;
+            step *= 2;
+        }
+        Ok(self.newest == Some(sequence))
+    }
 }
 
 /// Sequences of events. Several types have a part each.
 pub(super) struct Candidates<'v> {
+    /// The lists of the rarest condition.
     parts: Vec<Part<'v>>,
-    /// True if every candidate meets all conditions.
-    pub is_exact: bool,
+    /// The lists of each further condition.
+    others: Vec<Vec<Part<'v>>>,
+    /// True if the lists decide all conditions, so that every candidate meets them.
+    pub is_indexed: bool,
 }
 
 impl<'v> Candidates<'v> {
@@ -89,23 +112,30 @@ impl<'v> Candidates<'v> {
             types.into_iter().map(Criterion::Type).collect(),
         ];
         conditions.retain(|criteria| !criteria.is_empty());
-        let is_exact = conditions.len() <= 1 && has_exact_lists;
-        let mut choices = Vec::new();
+        // An organization does not see the actors of its guests' events.
+        let hides_actors = filter.actor.is_some() && filter.organization.is_some();
+        let mut others = Vec::new();
         for criteria in conditions {
             let parts = criteria.into_iter().map(|one| Part::of(view, one, &sequences));
-            choices.push(Self { parts: parts.collect::<Result<_, _>>()?, is_exact });
+            others.push(parts.collect::<Result<Vec<_>, _>>()?);
         }
+        others.sort_by_key(|parts| Reverse(parts.iter().map(Part::count).sum::<u64>()));
         let whole_log = Part { list: None, positions: sequences, newest: None };
-        let rarest = choices.into_iter().min_by_key(Self::count);
-        Ok(rarest.unwrap_or(Self { parts: vec![whole_log], is_exact }))
+        let parts = others.pop().unwrap_or_else(|| vec![whole_log]);
+        Ok(Self { parts, others, is_indexed: has_exact_lists && !hides_actors })
     }
 
-    /// The number of candidates that are left.
+    /// True if [`Self::count`] is the number of events that meet all conditions.
+    pub fn is_exact(&self) -> bool {
+        self.is_indexed && self.others.is_empty()
+    }
+
+    /// The number of sequences that are left in the lists of the rarest condition.
     pub fn count(&self) -> u64 {
         self.parts.iter().map(Part::count).sum()
     }
 
-    /// Removes and returns the highest sequence.
+    /// Removes and returns the highest sequence of the rarest condition.
     pub fn pop(&mut self) -> Result<Option<u64>, StorageError> {
         self.parts.iter_mut().try_for_each(Part::read_newest)?;
         let Some(part) = self.parts.iter_mut().max_by_key(|part| part.newest) else {
@@ -114,6 +144,28 @@ impl<'v> Candidates<'v> {
         let sequence = part.newest;
         part.drop_newest(1);
         Ok(sequence)
+    }
+
+    /// Removes and returns the highest sequence that every condition lists. It reads no event.
+    pub fn pop_common(&mut self) -> Result<Option<u64>, StorageError> {
+        while let Some(sequence) = self.pop()? {
+            if self.is_in_others(sequence)? {
+                return Ok(Some(sequence));
+            }
+        }
+        Ok(None)
+    }
+
+    fn is_in_others(&mut self, sequence: u64) -> Result<bool, StorageError> {
+        'conditions: for parts in &mut self.others {
+            for part in parts {
+                if part.descend_to(sequence)? {
+                    continue 'conditions;
+                }
+            }
+            return Ok(false);
+        }
+        Ok(true)
     }
 
     /// Removes the highest sequences. This reads nothing if there is one part. With several, the number of reads grows

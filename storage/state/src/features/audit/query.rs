@@ -62,11 +62,31 @@ impl EventFilter {
     }
 }
 
+/// Selects a page of candidates that all meet the conditions, with their exact number.
+fn page_of_sequences(
+    mut candidates: Candidates<'_>,
+    request: &PageRequest,
+) -> Result<Page<u64>, StorageError> {
+    let without_offset = PageRequest { offset: 0, ..request.clone() };
+    let mut page = PageBuilder::counting_all(request);
+    if candidates.is_exact() {
+        let count = u32::try_from(candidates.count()).unwrap_or(u32::MAX);
+        page = PageBuilder::counting_all(&without_offset).with_total(count);
+        candidates.skip(request.offset as u64)?;
+    }
+    while let Some(sequence) = candidates.pop_common()? {
+        if page.add(&sequence.to_be_bytes(), Some(sequence)).is_break() {
+            break;
+        }
+    }
+    Ok(page.finish())
+}
+
 impl View<'_> {
     /// Finds events, newest first. Returns each with the result of its verification.
     ///
-    /// With at most one condition besides the time, it reads only the events of the page. With several conditions, it
-    /// reads a limited number of the events that meet the rarest of them.
+    /// If the lists of the index decide all conditions, it counts in them, and reads only the events of the page.
+    /// Otherwise it reads a limited number of the events that meet the rarest condition.
     pub fn find_events(
         &self,
         filter: &EventFilter,
@@ -79,20 +99,21 @@ impl View<'_> {
             range.end = range.end.min(before).max(range.start);
         }
         let mut candidates = Candidates::of(*self, filter, range)?;
-        let without_offset = PageRequest { offset: 0, ..request.clone() };
-        let mut page = PageBuilder::new(request, MAX_RECORDS_READ);
-        if candidates.is_exact {
-            let count = u32::try_from(candidates.count()).unwrap_or(u32::MAX);
-            page = PageBuilder::new(&without_offset, usize::MAX).with_total(count);
-            candidates.skip(request.offset as u64)?;
-        }
-        while let Some(sequence) = candidates.pop()? {
-            let event = self.get::<Event>(sequence)?.filter(|event| filter.matches(event));
-            if page.add(&sequence.to_be_bytes(), event).is_break() {
-                break;
+        let matching = |sequence: u64| -> Result<_, StorageError> {
+            Ok(self.get::<Event>(sequence)?.filter(|event| filter.matches(event)))
+        };
+        let page = if candidates.is_indexed {
+            page_of_sequences(candidates, request)?.try_filter_map(matching)?
+        } else {
+            let mut page = PageBuilder::new(request, MAX_RECORDS_READ);
+            while let Some(sequence) = candidates.pop()? {
+                if page.add(&sequence.to_be_bytes(), matching(sequence)?).is_break() {
+                    break;
+                }
             }
-        }
-        page.finish().try_filter_map(|event| {
+            page.finish()
+        };
+        page.try_filter_map(|event| {
             let is_valid = self.is_chained(&event)?;
             Ok(event.shown_to(filter.organization).map(|event| (event, is_valid)))
         })
@@ -117,7 +138,7 @@ impl View<'_> {
         let sequences = all.start.max(after + 1).min(all.end)..all.end;
         let mut candidates = Candidates::of(*self, filter, sequences)?;
         let mut matching = 0;
-        if !candidates.is_exact {
+        if !candidates.is_exact() {
             for _ in 0..INSPECTED {
                 let Some(sequence) = candidates.pop()? else { break };
                 let event = self.get::<Event>(sequence)?;

@@ -116,7 +116,7 @@ fn an_offset_with_several_types_is_exact_and_needs_few_reads() {
 }
 
 #[test]
-fn two_filters_stop_counting_soon_after_a_full_page() {
+fn two_filters_count_exactly_without_reading_the_events() {
     let mut memory = Memory::new();
     append_to(
         &mut memory,
@@ -131,8 +131,9 @@ fn two_filters_stop_counting_soon_after_a_full_page() {
     };
     let request = PageRequest { limit: 10, ..PageRequest::default() };
     let page = View::new(&records, TENANT).find_events(&filter, &request).expect("a page");
-    assert_eq!((page.items.len(), page.total, page.is_total_minimum()), (10, 1000, true));
-    assert!(records.1.into_inner() < 1200);
+    assert_eq!((page.items.len(), page.total, page.is_total_minimum()), (10, 3000, false));
+    // Each of the two lists has a chunk for 16 events.
+    assert!(records.1.into_inner() < 500);
 }
 
 #[test]

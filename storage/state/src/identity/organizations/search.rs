@@ -19,12 +19,6 @@ use crate::identity::roles::RoleId;
 use crate::identity::users::search::fold;
 use crate::identity::users::{Profile, User, lists};
 
-/// Maximum number of entries of an index that one request reads.
-const MAX_RECORDS_READ: usize = 2_000;
-
-/// Maximum number of entries of one member: address, full name and family name.
-const MAX_NAMES: usize = 3;
-
 /// Entry of the search index of an organization. Its key contains a name or address in lower case, and the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchEntry {
@@ -139,7 +133,7 @@ impl View<'_> {
         request: &PageRequest,
     ) -> Result<Page<(Member, User)>, StorageError> {
         let search = filter.search.as_deref().map(fold).filter(|text| !text.is_empty());
-        let page = PageBuilder::new(request, MAX_RECORDS_READ);
+        let page = PageBuilder::counting_all(request);
         let users = match (search, filter.role) {
             (Some(text), role) if let Ok(user) = text.parse::<UserId>() => {
                 let member = self.get::<Member>((organization, user))?;
@@ -171,8 +165,7 @@ impl View<'_> {
         })
     }
 
-    /// Decision: in a large organization, the search returns only the names that begin with the text, if
-    /// there are any. A search for substrings would have to scan more of the index than one request may read.
+    /// Reads the index of the organization, and decodes only the entries whose names contain the text.
     fn search_members(
         &self,
         organization: OrganizationId,
@@ -180,15 +173,11 @@ impl View<'_> {
         role: Option<RoleId>,
         page: PageBuilder<'_, UserId>,
     ) -> Result<Page<UserId>, StorageError> {
-        let entries = self.member_counts(organization)?.total as usize * MAX_NAMES;
-        let by_prefix = entries > MAX_RECORDS_READ
-            && !self.first::<SearchEntry>((organization, text.as_bytes()), 1)?.is_empty();
-        let prefix = if by_prefix { text } else { "" };
-        let matches = |name: &str| name.starts_with(prefix) && name.contains(text);
-        let range = record::range::<SearchEntry>(self.tenant, (organization, prefix.as_bytes()));
+        let matches = |name: &str| name.contains(text);
+        let range = record::range::<SearchEntry>(self.tenant, organization);
         self.page_of_entries(&range, page, |rest, value| {
             let name = rest.split(|byte| *byte == 0).next().unwrap_or_default();
-            if !by_prefix && !std::str::from_utf8(name).is_ok_and(matches) {
+            if !std::str::from_utf8(name).is_ok_and(matches) {
                 return Ok(ControlFlow::Continue(None));
             }
             let SearchEntry { user, earlier } = record::decode(value)?;

@@ -33,14 +33,14 @@ fn members_are_found_by_parts_of_their_names() {
 }
 
 #[test]
-fn a_large_organization_prefers_the_beginnings_of_names() {
+fn a_large_organization_finds_the_same_members_as_a_small_one() {
     let mut world = World::with_organization(&[MEMBER]);
     let changes = ProfileChanges { last_name: Some(Some("Exe".into())), ..Default::default() };
     world.propose_as(acting(2), UpdateProfile { changes }).expect("a profile");
     assert_eq!(world.search("ex"), [user(2), user(1)]);
     let counts = MemberCounts { total: 1000, ..MemberCounts::default() };
     world.change(|context| Ok(context.put::<MemberCounts>(org(1), &counts)?));
-    assert_eq!(world.search("ex"), [user(2)]);
+    assert_eq!(world.search("ex"), [user(2), user(1)]);
     assert_eq!(world.search("@example"), [user(1), user(2)]);
 }
 
