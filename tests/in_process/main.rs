@@ -23,6 +23,7 @@ mod expressions;
 mod forwarding;
 mod head;
 mod imports;
+mod large_integers;
 mod lists;
 mod logout;
 mod pages;

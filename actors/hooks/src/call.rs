@@ -13,6 +13,7 @@ use janua_base::url_source::UrlSource;
 use janua_hooks_state::{Hook, Point};
 use janua_services::outbound::{self, OutboundError};
 use janua_state::frame::decision::Decider;
+use janua_state::frame::json::{INTEGER_RULE, has_rounded_integer};
 use janua_state::identity::failures::Dependency;
 use tokio::time::{Instant, timeout};
 
@@ -220,7 +221,12 @@ impl Hooks<'_> {
             return Err("the response has more than 16 KiB".into());
         }
         let rule = "the response must be JSON with the decision allow or deny, and fields of the documented types";
-        serde_json::from_slice(response.body()).map_err(|_| rule.into())
+        match serde_json::from_slice(response.body()).map_err(|_| rule)? {
+            Response::Allow { .. } if has_rounded_integer(response.body()) => {
+                Err(format!("the response {INTEGER_RULE}"))
+            }
+            decision => Ok(decision),
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Replacement of values that would stop the parser of a whole file.
+//! Replacement of values that would stop the parser of a whole file, or that it would round.
 //!
 //! Decision: the replacement is a text with NUL, which no field accepts. The user then loses this value or fails. A
 //! repaired value could be the email address or the id of another user.
@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 use std::io::{self, BufRead, Read};
 
+use janua_state::frame::json::has_rounded_integer;
 use serde_json::Value;
 
 use crate::input::Input;
@@ -29,7 +30,7 @@ pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     Ok((input.read_until(b'\n', &mut line)? > 0).then(|| decode(&line)))
 }
 
-/// JSON without invalid UTF-8, lone surrogates, numbers beyond `f64` and deep nesting.
+/// JSON without invalid UTF-8, lone surrogates, numbers beyond `f64`, integers beyond 64 bits and deep nesting.
 pub struct ReadableJson {
     input: Input,
     output: VecDeque<u8>,
@@ -101,8 +102,10 @@ impl ReadableJson {
 }
 
 fn is_readable(token: &[u8]) -> bool {
-    serde_json::from_slice::<Value>(token)
-        .is_ok_and(|value| !value.as_str().is_some_and(janua_http::request::json::is_reserved_key))
+    !has_rounded_integer(token)
+        && serde_json::from_slice::<Value>(token).is_ok_and(|value| {
+            !value.as_str().is_some_and(janua_http::request::json::is_reserved_key)
+        })
 }
 
 impl Read for ReadableJson {

@@ -7,6 +7,7 @@ use janua_base::timestamp::Timestamp;
 use janua_http::request::json;
 use janua_http::types::fields::{FieldValue, Metadata};
 use janua_identity::mfa::{InvalidSeed, Seed};
+use janua_state::frame::json::has_rounded_integer;
 use janua_state::identity::groups::MAX_GROUPS_OF_USER;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -421,6 +422,7 @@ pub fn flag(value: &Value) -> Value {
 pub fn embedded_json(value: &Value) -> Value {
     match value.as_str().map(str::trim) {
         Some("") => Value::Null,
+        Some(text) if has_rounded_integer(text.as_bytes()) => value.clone(),
         Some(text) => serde_json::from_str(text).unwrap_or_else(|_| value.clone()),
         None => value.clone(),
     }

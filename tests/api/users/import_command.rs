@@ -266,8 +266,13 @@ async fn a_value_that_no_parser_reads_is_lost_alone() {
     let node = Node::start().await;
     let nested = |levels| ("[".repeat(levels) + &"]".repeat(levels)).into_bytes();
     let mut values = [62, 63, 125, 126, 127, 100_000].map(nested).to_vec();
-    let texts =
-        [r#""\ud800""#, r#""\u0000""#, "1e999", r#"{"$serde_json::private::RawValue":"["}"#];
+    let texts = [
+        r#""\ud800""#,
+        r#""\u0000""#,
+        "1e999",
+        "18446744073709551617",
+        r#"{"$serde_json::private::RawValue":"["}"#,
+    ];
     values.extend(texts.map(Vec::from));
     values.extend([b"\"\xff\"".to_vec(), format!("\"{}\"", "x".repeat(100_000)).into_bytes()]);
     // Each format has a start, a row with a number and a value, and an end.

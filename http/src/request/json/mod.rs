@@ -6,6 +6,7 @@
 //! - It has at most 80,000 values for each MiB. In memory, a value needs up to 400 bytes.
 //! - No object has a duplicate or [reserved](is_reserved_key) key.
 //! - No text contains NUL.
+//! - No integer has more than 64 bits.
 //!
 //! Reason: serde alone is too lenient. Derived types skip unknown fields unread, and maps keep the
 //! last of two equal keys. Two parsers that read the same body differently make request smuggling
@@ -17,6 +18,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::marker::PhantomData;
 
+use janua_state::frame::json::{INTEGER_RULE, has_rounded_integer};
 use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{DeserializeOwned, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
@@ -59,6 +61,9 @@ fn without_byte_order_mark(body: &[u8]) -> &[u8] {
 fn parse(body: &[u8]) -> Result<Value, Error> {
     let body = without_byte_order_mark(body);
     inspect(body)?;
+    if has_rounded_integer(body) {
+        return Err(Error::invalid(vec![Detail::new("body", INTEGER_RULE)]));
+    }
     serde_json::from_slice(body).map_err(|_| malformed("syntax error"))
 }
 

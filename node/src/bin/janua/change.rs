@@ -1,5 +1,6 @@
 //! Arguments of the form `KEY=VALUE`, which change the fields of a resource.
 
+use janua_state::frame::json::{INTEGER_RULE, has_rounded_integer};
 use serde_json::{Value, json};
 
 use crate::failure::Failure;
@@ -28,6 +29,10 @@ impl Change {
             return Err("the value is empty; give one, or null for the default".into());
         } else if key == "name" || (key == "externalId" && text.parse::<f64>().is_ok()) {
             text.into()
+        } else if serde_json::from_str::<Value>(text).is_ok()
+            && has_rounded_integer(text.as_bytes())
+        {
+            return Err(format!("the value {INTEGER_RULE}"));
         } else if text.starts_with(['[', '{', '"']) {
             serde_json::from_str(text).map_err(|error| format!("the value is not JSON: {error}"))?
         } else {
