@@ -52,6 +52,8 @@ pub struct Builder {
     pub(crate) hooks: Handlers,
     pub(crate) dev_server_token: Option<SecretHash>,
     pub(crate) has_sample_figures: bool,
+    /// True for a node of a test or of a developer, who reads its outbox at any public URL.
+    pub(crate) is_outbox_read: bool,
 }
 
 impl Builder {
@@ -119,8 +121,8 @@ impl Builder {
         self.set_list("cluster.join", members)
     }
 
-    /// Schedules backups to a directory outside the data directory: `backup.directory` and `backup.interval`. They begin
-    /// once the cluster has a [recovery key](crate::api::Cluster::set_recovery_key).
+    /// Schedules backups to a directory outside the data directory: `backup.directory` and `backup.interval`. If the
+    /// cluster has no recovery key, the start creates one. **Store the result of [`Node::recovery_key`].**
     pub fn backups(self, directory: impl AsRef<Path>, interval: Duration) -> Self {
         self.set("backup.directory", directory.as_ref().display())
             .set("backup.interval", humantime::format_duration(interval))
@@ -229,8 +231,9 @@ impl Builder {
         let config = self.load()?;
         // A second process must fail at the ports, before it touches the data directory.
         let ports = Ports::open(&config, self.listens)?;
-        let node = self.open(config, ports).await?;
+        let mut node = self.open(config, ports).await?;
         node.admit_requests().await?;
+        node.create_recovery_key().await;
         Ok(node)
     }
 
@@ -244,7 +247,7 @@ impl Builder {
     /// Makes the node a development server, whose console opens with the token that has this hash.
     #[doc(hidden)]
     pub fn dev_server(self, token: SecretHash, has_sample_figures: bool) -> Self {
-        Self { dev_server_token: Some(token), has_sample_figures, ..self }
+        Self { dev_server_token: Some(token), has_sample_figures, is_outbox_read: true, ..self }
     }
 
     /// First step of `start`. The program sets up its log before the next one.

@@ -7,6 +7,7 @@ use janua_base::timestamp::Timestamp;
 use janua_http::request::json;
 use janua_http::types::fields::{FieldValue, Metadata};
 use janua_identity::mfa::{InvalidSeed, Seed};
+use janua_state::frame::json::has_rounded_integer;
 use janua_state::identity::groups::MAX_GROUPS_OF_USER;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -140,14 +141,6 @@ impl ImportLine {
 
     pub(crate) fn add_action(&mut self, name: &str) {
         self.required_actions.get_or_insert_default().insert(name.into());
-    }
-
-    /// True if the line has a cause of a suspension.
-    pub fn may_suspend(&self) -> bool {
-        self.suspended == true
-            || self.totp_secret.is_some()
-            || self.sso_only == Some(true)
-            || !self.suspend_for.is_empty()
     }
 
     /// Gives each of these fields the empty value, if it has none. An absent field would keep the value of an earlier
@@ -429,6 +422,7 @@ pub fn flag(value: &Value) -> Value {
 pub fn embedded_json(value: &Value) -> Value {
     match value.as_str().map(str::trim) {
         Some("") => Value::Null,
+        Some(text) if has_rounded_integer(text.as_bytes()) => value.clone(),
         Some(text) => serde_json::from_str(text).unwrap_or_else(|_| value.clone()),
         None => value.clone(),
     }

@@ -39,6 +39,8 @@ pub(super) fn command_of_guide(node: &Node, source: &str) -> Janua {
             word.into()
         }
     });
+    // The guide of Clerk has `--api` on its second line.
+    let arguments = arguments.chain((source == "clerk").then(|| ALLOW.into()));
     Janua::command(["users".into(), "import".into()].into_iter().chain(arguments))
         .against(node)
         .and("--json")
@@ -223,7 +225,10 @@ async fn an_import_takes_no_account_and_no_organization_of_a_stranger() {
 pub(super) async fn import_content(node: &Node, source: &str, content: impl AsRef<[u8]>) -> Value {
     let file = node.directory().join("export");
     fs::write(&file, content).unwrap();
-    result(&import(node, source, &file).and(OVERWRITE).run().await)
+    let command = import(node, source, &file).and(OVERWRITE);
+    // The few rows of these sources show no bans.
+    let hides_bans = ["auth0", "clerk", "supabase"].contains(&source);
+    result(&if hides_bans { command.and(ALLOW) } else { command }.run().await)
 }
 
 #[tokio::test]
@@ -261,8 +266,13 @@ async fn a_value_that_no_parser_reads_is_lost_alone() {
     let node = Node::start().await;
     let nested = |levels| ("[".repeat(levels) + &"]".repeat(levels)).into_bytes();
     let mut values = [62, 63, 125, 126, 127, 100_000].map(nested).to_vec();
-    let texts =
-        [r#""\ud800""#, r#""\u0000""#, "1e999", r#"{"$serde_json::private::RawValue":"["}"#];
+    let texts = [
+        r#""\ud800""#,
+        r#""\u0000""#,
+        "1e999",
+        "18446744073709551617",
+        r#"{"$serde_json::private::RawValue":"["}"#,
+    ];
     values.extend(texts.map(Vec::from));
     values.extend([b"\"\xff\"".to_vec(), format!("\"{}\"", "x".repeat(100_000)).into_bytes()]);
     // Each format has a start, a row with a number and a value, and an end.
