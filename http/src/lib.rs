@@ -20,6 +20,7 @@ pub mod error;
 mod forwarding;
 mod hosts;
 pub mod limits;
+mod memory;
 pub mod openapi;
 pub mod pipeline;
 pub mod request;

@@ -43,6 +43,8 @@ pub struct Settings {
     pub connections: Connections,
     /// Maximum size of the cache of responses to token checks, in bytes.
     pub check_cache_bytes: usize,
+    /// Memory for the connections and requests of all clients together, in bytes.
+    pub client_memory_bytes: usize,
     /// Hash of the token in a development server's sign-in link to the console. `None` on other nodes.
     pub dev_server_token: Option<SecretHash>,
     /// On a development server, the rate limits that would apply in production.
@@ -75,6 +77,7 @@ impl Default for Settings {
             timeouts: Timeouts::default(),
             connections: Connections::default(),
             check_cache_bytes: 160 << 20,
+            client_memory_bytes: 128 << 20,
             dev_server_token: None,
             production_rates: None,
             has_sample_figures: false,

@@ -108,6 +108,7 @@ const HTTP_LAYERS: [&[&str]; 4] = [
         "checks",
         "error",
         "limits",
+        "memory",
         "request",
         "response",
         "settings",

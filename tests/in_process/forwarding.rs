@@ -334,3 +334,20 @@ async fn an_invalid_body_is_rejected_as_by_the_leader() {
     receiver.send(post(), "{").await.is(400, "owner");
     receiver.send(Request::post("/auth/login"), "{}").await.is(415, "owner");
 }
+
+#[tokio::test]
+async fn a_forwarded_request_needs_room_in_the_memory_of_the_leader() {
+    let two = Two::with(|settings| {
+        if settings.node_name == "owner" {
+            settings.client_memory_bytes = 256 * 1024;
+        }
+    })
+    .await;
+    assert_eq!(two.receiver.register("alice").await.status, 201);
+    let login = json!({ "email": "alice@example.com", "password": PASSWORD });
+    for (padding, status) in [(500_000, 503), (50_000, 200)] {
+        let request = Request::post("/auth/login").header("content-type", "application/json");
+        let response = two.receiver.send(request, &format!("{login}{}", " ".repeat(padding))).await;
+        assert_eq!(response.status, status, "{response:?}");
+    }
+}

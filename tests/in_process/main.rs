@@ -25,6 +25,7 @@ mod head;
 mod imports;
 mod lists;
 mod logout;
+mod memory;
 mod pages;
 mod pictures;
 mod pipeline;

@@ -10,6 +10,7 @@ mod enumeration;
 mod fixtures;
 mod idempotency;
 mod lost_machine;
+mod memory;
 mod offline;
 mod one_file;
 mod operators;

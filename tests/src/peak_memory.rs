@@ -51,7 +51,8 @@ pub async fn of_command(command: Janua, node: &Node) -> f64 {
     peak
 }
 
-fn of_process(id: u32) -> Option<f64> {
+/// Returns the peak of a running process in MiB.
+pub fn of_process(id: u32) -> Option<f64> {
     let status = fs::read_to_string(format!("/proc/{id}/status")).ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
     Some(line.split_whitespace().next()?.parse::<f64>().ok()? / 1024.0)

@@ -37,6 +37,7 @@ use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::limits::Limits;
 use crate::limits::redirects::RecentRedirects;
+use crate::memory::MemoryPool;
 use crate::request::client_address::ProxyWarnings;
 pub use crate::request::request_head::Listener;
 use crate::request::request_id::RequestIds;
@@ -89,6 +90,7 @@ pub struct App {
     pub file_certificate: FileCertificate,
     pub(crate) exports: Vec<(ExportField, ExportedList)>,
     pub(crate) checks: Checks,
+    pub(crate) memory: Arc<MemoryPool>,
     pub(crate) redirects: RecentRedirects,
     pub(crate) proxy_warnings: ProxyWarnings,
     recent_checks: RecentChecks,
@@ -142,6 +144,7 @@ impl App {
         Ok(Arc::new(Self {
             limits,
             checks: Checks::new(settings.check_cache_bytes, &*services.clock),
+            memory: MemoryPool::new(settings.client_memory_bytes),
             redirects: RecentRedirects::default(),
             request_ids: RequestIds::new(&*services.clock),
             setup_links,

@@ -1,5 +1,6 @@
 //! Receiver of forwarded requests. It runs them through the same pipeline.
 
+use std::pin::pin;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use futures::stream::{self, BoxStream};
 use http_body_util::{BodyExt, Full};
 use janua_actors::gateway::{Chunk, Chunks, ReceivingNode, ReplyContent, RequestHandler};
 use janua_actors::request::context::Operation;
+use janua_base::network::Network;
 use janua_base::task;
 use janua_services::trace::TraceContext;
 use tokio::time::Instant;
@@ -17,12 +19,13 @@ use super::codec::{self, NotLeaderReply};
 use super::kept::KeptResponses;
 use crate::app::App;
 use crate::error::RetryReason;
+use crate::memory::{Holder, REQUEST_BYTES};
 use crate::pipeline;
 use crate::request::body::{BodyError, CHUNK, END, RequestBody};
 use crate::request::request_head::RequestHead;
 use crate::response::body::Body;
 use crate::response::response_headers;
-use crate::steps::finish::Attempt;
+use crate::steps::finish::{self, Attempt, Target};
 use crate::steps::{Answer, Incoming, Sender};
 use crate::streams::event_stream;
 use crate::telemetry::request_span::RequestSpan;
@@ -54,6 +57,7 @@ impl RequestHandler for ForwardedRequestHandler {
                 return fetch(&kept, id).await;
             }
             let deadline = Instant::now() + within;
+            let bytes = REQUEST_BYTES + request.len();
             // An empty reply stands for a node that is stopping and for a request that cannot be
             // decoded. The sender handles both cases.
             let request = app
@@ -63,11 +67,11 @@ impl RequestHandler for ForwardedRequestHandler {
                 return ReplyContent::Whole(Bytes::new(), Bytes::new());
             };
             let Some(slot) = request.reply_id.and_then(|id| kept.reserve(id)) else {
-                return answer(&app, request, chunks, deadline).await;
+                return answer(&app, request, bytes, chunks, deadline).await;
             };
             // The end of the connection cancels this call, but the request continues in a task of its own.
             let work = ReceivingNode::inherit(Box::pin(async move {
-                let reply = answer(&app, request, chunks, deadline).await;
+                let reply = answer(&app, request, bytes, chunks, deadline).await;
                 if let ReplyContent::Whole(head, body) = &reply {
                     slot.fill((head.clone(), body.clone()));
                 }
@@ -95,9 +99,12 @@ async fn fetch(kept: &KeptResponses, id: Operation) -> ReplyContent {
     ReplyContent::Whole(head, body)
 }
 
+/// Answers a request that holds `bytes` of memory. The limits of its link do not bound that memory, because a request
+/// may continue after its sender has given up.
 async fn answer(
     app: &Arc<App>,
     mut request: codec::Request,
+    bytes: usize,
     chunks: Option<Chunks>,
     deadline: Instant,
 ) -> ReplyContent {
@@ -108,8 +115,17 @@ async fn answer(
         Some(chunks) => RequestBody::Remote(chunks),
         None => RequestBody::Buffered(request.body),
     };
-    let Attempt { result, target } =
-        pipeline::attempt(&incoming, &mut body, &mut progress, deadline).await;
+    let attempt = {
+        let place = app.memory.take(Holder::Request(Network::of(incoming.head.client)), bytes);
+        let attempt = pin!(pipeline::attempt(&incoming, &mut body, &mut progress, deadline));
+        place.unless_displaced(attempt).await
+    };
+    let Attempt { result, target } = attempt.unwrap_or_else(|| {
+        let head = &incoming.head;
+        let endpoint = app.find(head.listener, &head.method, head.uri.path()).ok().unzip().0;
+        let response = finish::displaced(&incoming, endpoint);
+        Attempt { result: Ok(response.into()), target: Target { endpoint, tenant: None } }
+    });
     match result {
         Ok(Answer { mut response, .. }) => {
             if let Some(span) = span {

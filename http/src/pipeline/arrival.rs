@@ -12,11 +12,16 @@ use crate::app::{App, Listener};
 use crate::caller::{has_local_token, has_secret_key, is_exempt_from_limit};
 use crate::endpoint::Endpoint;
 use crate::hosts::{self, Site};
+use crate::request::body::Stream;
 use crate::request::client_address::{self, ForwardedFor};
+use crate::request::pooled_body::PooledBody;
 use crate::request::request_head::RequestHead;
 use crate::request::request_id;
 use crate::steps::{Count, Incoming, Progress, Sender};
 use crate::telemetry::request_span::RequestSpan;
+
+/// Memory of a body that is read line by line: the chunks that wait for the handler, and one line.
+const LINES_BYTES: usize = 320 * 1024;
 
 /// The facts about a client's request that stay on the first node until it responds.
 pub(super) struct Arrival<'a> {
@@ -68,6 +73,21 @@ pub(super) async fn receive(
         },
     };
     (request, Arrival { started, deadline, expected, span, extensions: head.extensions })
+}
+
+/// Takes the place of a body in the pool of memory. A call from within the process needs none, and is never displaced.
+pub(super) fn reserve_body<B: Stream>(
+    Incoming { app, head, .. }: &Incoming<'_>,
+    arrival: &Arrival<'_>,
+    body: B,
+) -> PooledBody<B> {
+    let max = match (head.listener, arrival.expected) {
+        (Listener::Internal | Listener::Bootstrap | Listener::Embedded, _) => 0,
+        (_, Some(endpoint)) if endpoint.takes_lines => LINES_BYTES,
+        (_, Some(endpoint)) if endpoint.takes_body => endpoint.max_body(&app.settings),
+        _ => 0,
+    };
+    PooledBody::new(body, max, &app.memory, head.client)
 }
 
 /// Returns the rights that a request has by its listener. Another node could not verify them.

@@ -43,7 +43,7 @@ use crate::forwarding::LeaderForwarder;
 use crate::request::body::{RequestBody, Stream};
 use crate::response::output::Response;
 use crate::steps::access::Decision;
-use crate::steps::finish::{Attempt, Findings};
+use crate::steps::finish::{Attempt, Findings, Target};
 use crate::steps::{Answer, Incoming, Progress};
 use crate::steps::{access, body, cache, count, finish, handler, identify, once, route};
 use crate::telemetry::observe::InFlightGuard;
@@ -60,22 +60,35 @@ where
 {
     let _in_flight = InFlightGuard::in_gauge(&app.in_flight);
     let (head, body) = request.into_parts();
-    let mut body = RequestBody::Unread(body);
     let (request, arrival) = arrival::receive(app, listener, peer, head).await;
+    let body = arrival::reserve_body(&request, &arrival, body);
+    let place = body.place();
+    let mut body = RequestBody::Unread(body);
     let mut progress = arrival::first_progress(&request, &arrival);
 
-    let Attempt { result, target } =
-        attempt(&request, &mut body, &mut progress, arrival.deadline).await;
-    let (response, target) = match result {
-        Ok(answer) => (answer.response, target),
-        // Another node leads the shard: a replica answers a read, and all else is forwarded.
-        Err(reason) => {
+    let answered = {
+        let answering = pin!(async {
+            let Attempt { result, target } =
+                attempt(&request, &mut body, &mut progress, arrival.deadline).await;
+            let reason = match result {
+                Ok(answer) => return (answer.response, target),
+                Err(reason) => reason,
+            };
+            // Another node leads the shard: a replica answers a read, and all else is forwarded.
             let times = arrival.started..arrival.deadline;
             let forwarder = LeaderForwarder::new(&request, &mut body, progress, target, times);
             // Boxed to keep the future small, because most requests are not forwarded.
             Box::pin(forwarder.run(reason)).await
+        });
+        match &place {
+            Some(place) => place.unless_displaced(answering).await,
+            None => Some(answering.await),
         }
     };
+    let (response, target) = answered.unwrap_or_else(|| {
+        let endpoint = arrival.expected;
+        (finish::displaced(&request, endpoint), Target { endpoint, tenant: None })
+    });
     departure::send(&request, arrival, &target, response)
 }
 

@@ -5,6 +5,7 @@ pub mod client_address;
 pub mod input;
 pub mod json;
 pub mod lines;
+pub(crate) mod pooled_body;
 pub mod query;
 pub mod request_head;
 pub(crate) mod request_id;

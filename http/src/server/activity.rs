@@ -1,4 +1,4 @@
-//! Activity tracking of connections, in order to close idle and slow ones.
+//! Activity tracking of connections, in order to close idle and slow ones, and to estimate their memory.
 //!
 //! hyper has a timeout for request heads, but only for HTTP/1. It needs a timer for each request
 //! and does not start before the version is known. A check every few seconds covers all cases.
@@ -6,7 +6,7 @@
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -14,6 +14,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use super::buffers;
+use crate::memory::{Charge, Place};
 use crate::settings::Timeouts;
 
 /// Activity of a connection. Times are milliseconds since it was accepted.
@@ -30,6 +32,12 @@ pub struct Activity {
     head_since: AtomicU64,
     /// True if bytes were written and not flushed yet.
     is_sending: AtomicBool,
+    place: Arc<Place>,
+    /// The limit of hyper for a head, in bytes.
+    max_head: usize,
+    /// Bytes received since the connection last had nothing to do.
+    burst: AtomicUsize,
+    max_burst: AtomicUsize,
 }
 
 /// Reason to close a connection.
@@ -42,11 +50,15 @@ pub enum CloseReason {
 }
 
 /// Guard of a request in progress.
-pub struct InFlight(Arc<Activity>);
+pub struct InFlight {
+    activity: Arc<Activity>,
+    _charge: Charge,
+}
 
 impl Activity {
     /// Creates the state of a newly accepted connection.
-    pub fn new() -> Self {
+    pub fn new(place: Arc<Place>, max_head: usize) -> Self {
+        place.resize(buffers::CONNECTION_BYTES);
         Self {
             accepted: Instant::now(),
             in_flight: AtomicU32::new(0),
@@ -55,18 +67,28 @@ impl Activity {
             quiet_since: AtomicU64::new(0),
             head_since: AtomicU64::new(0),
             is_sending: AtomicBool::new(false),
+            place,
+            max_head,
+            burst: AtomicUsize::new(0),
+            max_burst: AtomicUsize::new(0),
         }
     }
 
-    /// Records that the head of a request is complete.
-    pub fn begin(self: &Arc<Self>, is_http2: bool) -> InFlight {
+    /// Records that the head of a request is complete. The request holds `bytes` of memory.
+    pub fn begin(self: &Arc<Self>, is_http2: bool, bytes: usize) -> InFlight {
         self.in_flight.fetch_add(1, Ordering::Relaxed);
         self.head_since.store(0, Ordering::Relaxed);
         if self.is_new.load(Ordering::Relaxed) {
             self.is_http2.store(is_http2, Ordering::Relaxed);
             self.is_new.store(false, Ordering::Relaxed);
+            self.estimate_buffers();
         }
-        InFlight(Arc::clone(self))
+        InFlight { activity: Arc::clone(self), _charge: self.place.charge(bytes) }
+    }
+
+    /// Returns the place of the connection in the pool of memory.
+    pub fn place(&self) -> &Arc<Place> {
+        &self.place
     }
 
     /// Returns the reason to close the connection now, if there is one.
@@ -90,7 +112,18 @@ impl Activity {
         self.accepted.elapsed().as_millis() as u64
     }
 
-    fn record_bytes(&self) {
+    fn estimate_buffers(&self) {
+        let is_http1 =
+            !self.is_new.load(Ordering::Relaxed) && !self.is_http2.load(Ordering::Relaxed);
+        let burst = self.max_burst.load(Ordering::Relaxed);
+        self.place.resize(buffers::of_connection(burst, self.max_head, is_http1));
+    }
+
+    fn record_bytes(&self, count: usize) {
+        let burst = self.burst.fetch_add(count, Ordering::Relaxed).saturating_add(count);
+        if self.max_burst.fetch_max(burst, Ordering::Relaxed) < burst {
+            self.estimate_buffers();
+        }
         let between_requests = self.in_flight.load(Ordering::Relaxed) == 0
             && self.head_since.load(Ordering::Relaxed) == 0
             && !self.is_http2.load(Ordering::Relaxed);
@@ -103,14 +136,17 @@ impl Activity {
 impl InFlight {
     /// True if the earlier responses of the connection were sent completely.
     pub fn is_next(&self) -> bool {
-        !self.0.is_sending.load(Ordering::Relaxed)
+        !self.activity.is_sending.load(Ordering::Relaxed)
     }
 }
 
 impl Drop for InFlight {
     fn drop(&mut self) {
-        self.0.quiet_since.store(self.0.now(), Ordering::Relaxed);
-        self.0.in_flight.fetch_sub(1, Ordering::Relaxed);
+        let activity = &self.activity;
+        activity.quiet_since.store(activity.now(), Ordering::Relaxed);
+        if activity.in_flight.fetch_sub(1, Ordering::Relaxed) == 1 && self.is_next() {
+            activity.burst.store(0, Ordering::Relaxed);
+        }
     }
 }
 
@@ -154,10 +190,16 @@ impl<S: AsyncRead + Unpin> AsyncRead for TrackedStream<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        let place = &self.activity.place;
+        if place.is_displaced() || place.pool().is_overdrawn() {
+            // Yields to the tasks that are about to free their memory.
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
         let before = buffer.filled().len();
         let read = self.poll(|stream| stream.poll_read(context, buffer));
         if buffer.filled().len() > before {
-            self.activity.record_bytes();
+            self.activity.record_bytes(buffer.filled().len() - before);
         }
         read
     }

@@ -8,6 +8,7 @@ use dashmap::DashMap;
 use ipnet::IpNet;
 
 use crate::limits::key::Network;
+use crate::memory::Holder;
 use crate::settings::Settings;
 
 /// Maximum number of connections that event streams leave to other requests. They leave at most a tenth.
@@ -68,6 +69,13 @@ impl Admission {
     /// connections of the node.
     pub fn allows_stream(&self) -> bool {
         self.all.load(Ordering::Relaxed) <= self.max - MAX_RESERVE.min(self.max / 10)
+    }
+}
+
+impl ConnectionPermit {
+    /// Returns the party that pays for the memory of the connection.
+    pub fn holder(&self) -> Holder {
+        self.network.map_or(Holder::Proxy, Holder::Connection)
     }
 }
 

@@ -1,11 +1,12 @@
-//! Handling of one connection (HTTP/1.1 or HTTP/2), until the client closes it, a timeout expires
-//! or the server stops.
+//! Handling of one connection (HTTP/1.1 or HTTP/2), until the client closes it, a timeout expires,
+//! it is displaced or the server stops.
 
 use std::net::IpAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use http::HeaderValue;
 use http::header::{CONNECTION, EXPECT};
 use hyper::rt::Executor;
@@ -19,8 +20,10 @@ use tokio::runtime::Handle;
 
 use super::activity::{Activity, CloseReason, TrackedStream};
 use super::detached::{self, Detached};
-use super::{Phase, Server, redirect};
+use super::{Phase, Server, buffers, redirect};
 use crate::app::Listener;
+use crate::error::Error;
+use crate::memory::Place;
 use crate::pipeline;
 use crate::request::body::discard_rest;
 use crate::response::output::Response;
@@ -48,10 +51,14 @@ const HYPER_HEADERS: usize = 100;
 /// memory, so the ratio must be small.
 const HYPER_HEAD_RATIO: usize = 4;
 
+fn max_head(settings: &Settings) -> usize {
+    settings.sizes.head.max(8 * 1024) * HYPER_HEAD_RATIO
+}
+
 /// Configures hyper from the settings. Its limits are higher than those of the pipeline. The
 /// pipeline's errors have the JSON envelope, while hyper returns only a status.
 pub fn protocol(settings: &Settings) -> auto::Builder<Spawner> {
-    let head = settings.sizes.head.max(8 * 1024) * HYPER_HEAD_RATIO;
+    let head = max_head(settings);
     let list = u32::try_from(head).unwrap_or(u32::MAX);
     let mut builder = auto::Builder::new(Spawner(Handle::current()));
     builder.http1().timer(TokioTimer::new()).header_read_timeout(None).max_buf_size(head);
@@ -63,6 +70,9 @@ pub fn protocol(settings: &Settings) -> auto::Builder<Spawner> {
         .http2()
         .timer(TokioTimer::new())
         .max_concurrent_streams(settings.connections.streams)
+        .initial_connection_window_size(buffers::HTTP2_WINDOW)
+        // A body that waits for its request leaves room for the others.
+        .initial_stream_window_size(buffers::HTTP2_WINDOW / 2)
         .max_header_list_size(list)
         .max_pending_accept_reset_streams(20)
         .max_local_error_reset_streams(64)
@@ -73,17 +83,25 @@ pub fn protocol(settings: &Settings) -> auto::Builder<Spawner> {
 }
 
 /// Serves a connection until it ends.
-pub async fn run<S>(server: &Arc<Server>, stream: S, peer: IpAddr, kind: Listener)
-where
+pub async fn run<S>(
+    server: &Arc<Server>,
+    stream: S,
+    place: &Arc<Place>,
+    peer: IpAddr,
+    kind: Listener,
+) where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let activity = Arc::new(Activity::new());
+    let activity = Arc::new(Activity::new(Arc::clone(place), max_head(&server.app.settings)));
     let (stream, returned) = TrackedStream::new(stream, Arc::clone(&activity));
     // Boxed, so that an event stream does not keep the memory of the HTTP connection.
     let detached = Box::pin(serve(server, stream, activity, (peer, kind))).await;
     if let (Some(response), Ok(stream)) = (detached, returned.await) {
         let now = server.app.services.clock.now();
-        detached::deliver(stream, response, now, server.phase.clone()).await;
+        place.resize(0);
+        let _open = place.charge(buffers::DETACHED_BYTES);
+        let delivery = pin!(detached::deliver(stream, response, now, server.phase.clone()));
+        place.unless_displaced(delivery).await;
     }
 }
 
@@ -100,10 +118,15 @@ where
     let requests = activity.clone();
     let service = service_fn(|request: Request<hyper::body::Incoming>| {
         let is_http2 = request.version() == Version::HTTP_2;
-        let in_flight = requests.begin(is_http2);
+        let in_flight = requests.begin(is_http2, buffers::of_request(&request));
+        let place = Arc::clone(requests.place());
         let allows_stream = server.admission(kind).allows_stream();
         let app = Arc::clone(&server.app);
         async move {
+            if place.is_displaced() {
+                let message = "The server is busy; try again shortly";
+                return Ok(Error::unavailable(message, Duration::from_secs(1)).into_response());
+            }
             let expects_continue = request.headers().contains_key(EXPECT);
             let (mut head, mut body) = request.into_parts();
             if kind == Listener::Redirect {
@@ -113,7 +136,8 @@ where
                 head.extensions.insert(event_stream::NoStream);
             }
             let request = Request::from_parts(head, &mut body);
-            let mut response = pipeline::answer(&app, kind, peer, request).await;
+            let response = pipeline::answer(&app, kind, peer, request).await;
+            let mut response = response.map(|body| buffers::charge_until_sent(&place, body));
             if !is_http2 && in_flight.is_next() && event_stream::is_open(&response) {
                 return Err(Detached::new(response));
             }
@@ -133,10 +157,17 @@ where
     let timeouts = &server.app.settings.timeouts;
     let mut phase = server.phase.clone();
     let mut checks = tokio::time::interval(check_interval(timeouts.head.min(timeouts.idle)));
+    let mut displaced = pin!(activity.place().displaced());
     let mut is_closing = false;
     loop {
         tokio::select! {
             biased;
+            () = &mut displaced => {
+                // Announces the end if that needs no waiting, so that an HTTP/2 client sends no further request.
+                connection.as_mut().graceful_shutdown();
+                drop(connection.as_mut().now_or_never());
+                return None;
+            }
             ended = connection.as_mut() => {
                 let error = ended.err()?;
                 let detached = Detached::take(&*error);

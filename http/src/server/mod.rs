@@ -3,6 +3,7 @@
 
 mod activity;
 mod admission;
+mod buffers;
 mod connection;
 mod detached;
 mod handshake;
@@ -221,6 +222,7 @@ impl Server {
     ) {
         // Beyond a connection limit, the stream is dropped here, before it costs a task or a TLS handshake.
         let Some(permit) = self.admission(kind).admit(peer) else { return };
+        let place = self.app.memory.take(permit.holder(), buffers::CONNECTION_BYTES);
         let server = Arc::clone(self);
         self.spawn("HTTP connection", async move {
             let _permit = permit;
@@ -228,14 +230,18 @@ impl Server {
             // Without `TCP_NODELAY` the connection is slower, but works.
             stream.set_nodelay(true).ok();
             match server.tls.as_ref().filter(|_| server.allows_tls(kind)) {
-                None => connection::run(&server, stream, peer, kind).await,
+                None => connection::run(&server, stream, &place, peer, kind).await,
                 Some(tls) => {
+                    place.resize(buffers::CONNECTION_BYTES + buffers::HANDSHAKE_BYTES);
                     let handshake = Box::pin(handshake::accept(&server.app, tls.clone(), stream));
                     // Without a timeout, a client that never completes the handshake would keep its permit forever.
                     let limit = server.app.settings.timeouts.head;
-                    match tokio::time::timeout(limit, handshake).await {
-                        Ok(Ok(stream)) => connection::run(&server, stream, peer, kind).await,
-                        Ok(Err(error)) => tracing::debug!(%error, "a TLS handshake failed"),
+                    match tokio::time::timeout(limit, place.unless_displaced(handshake)).await {
+                        Ok(Some(Ok(stream))) => {
+                            connection::run(&server, stream, &place, peer, kind).await
+                        }
+                        Ok(Some(Err(error))) => tracing::debug!(%error, "a TLS handshake failed"),
+                        Ok(None) => tracing::debug!("a TLS handshake was displaced"),
                         Err(_) => tracing::debug!("a TLS handshake took too long"),
                     }
                 }

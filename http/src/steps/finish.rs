@@ -1,6 +1,7 @@
 //! Last step: turns the result of an attempt into a response, or into the reason to forward the request.
 
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use janua_actors::replica_reads::is_at_replica;
 use janua_actors::tenant::TenantRef;
@@ -87,6 +88,18 @@ pub(crate) async fn respond<'a>(
         tenant.count_request();
     }
     Attempt { result, target: Target { endpoint, tenant } }
+}
+
+/// Returns the response to a request that has lost its place in the pool of memory. As after a timeout, it may have
+/// taken effect.
+pub(crate) fn displaced(request: &Incoming<'_>, endpoint: Option<&Endpoint>) -> Response {
+    let Incoming { app, head, .. } = request;
+    let message = "The node is short of memory, and the outcome is unknown; try again with the same Idempotency-Key";
+    let error = Error::unavailable(message, Duration::from_secs(1)).closing();
+    let mut response = app.protocols.error_response(app, endpoint, head, error);
+    cors::add_replica_headers(app, head, response.headers_mut());
+    add_headers(request, &Progress::default(), &mut response);
+    response
 }
 
 /// Adds the headers with the node's name and the status of the rate limit.

@@ -1,9 +1,10 @@
-//! Size of the record cache. Its default follows the memory of the machine, or a lower limit of a control group.
+//! Sizes that follow the memory of the machine, or a lower limit of a control group or of the process.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 use toml::Value;
 
@@ -27,9 +28,17 @@ impl Setting for CacheBytes {
     }
 }
 
+/// Returns the memory for the connections and requests of all clients, in bytes: a sixteenth of the available memory,
+/// but enough for several of the largest bodies.
+pub fn client_memory(max_body: u64) -> u64 {
+    (available() / 16).max(max_body.saturating_mul(8))
+}
+
 /// Returns the available memory in bytes.
 fn available() -> u64 {
-    of_linux(|path| fs::read_to_string(path).ok()).or_else(of_macos).unwrap_or(ASSUMED)
+    let machine = of_linux(|path| fs::read_to_string(path).ok()).or_else(of_macos);
+    let of_process = [Resource::Data, Resource::As].map(|resource| getrlimit(resource).current);
+    of_process.into_iter().flatten().fold(machine.unwrap_or(ASSUMED), u64::min)
 }
 
 fn of_macos() -> Option<u64> {

@@ -28,6 +28,7 @@ use serde::Serialize;
 pub use self::check::{advice, member_advice, root_advice, warnings};
 use self::layers::Layers;
 use self::memory::CacheBytes;
+pub(crate) use self::memory::client_memory;
 pub use self::oauth::{MailOauth, OauthProvider};
 pub use self::problem::{Problem, Source};
 pub use self::values::{LogFormat, Number, Secret, Span, SpanOrZero, WebUrl};

@@ -409,6 +409,8 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         check_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 4)
             .unwrap_or(usize::MAX)
             .min(saturate(config.storage.check_cache_bytes)),
+        client_memory_bytes: usize::try_from(config::client_memory(http.max_body_bytes.0))
+            .unwrap_or(usize::MAX),
         dev_server_token: None,
         production_rates: None,
         has_sample_figures: false,
