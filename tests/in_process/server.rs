@@ -15,8 +15,9 @@ use janua_http::error::Error;
 use janua_http::request::input;
 use janua_http::response::output::Done;
 use janua_http::settings::{Settings, TlsFiles};
+use janua_tests::wait;
 use tokio::io::AsyncWriteExt;
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio_rustls::TlsConnector;
@@ -210,18 +211,74 @@ async fn the_header_limit_may_exceed_the_default_of_hyper() {
     assert!(answer.contains("\"headers_too_large\""), "{answer}");
 }
 
+/// Opens a connection from 127.0.0.`host`.
+async fn connect_from(server: &Running, host: u8) -> TcpStream {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, host], 0).into()).unwrap();
+    socket.connect(server.address).await.unwrap()
+}
+
+/// Opens a connection whose request waits for its body.
+async fn busy_from(server: &Running, host: u8) -> TcpStream {
+    let mut stream = connect_from(server, host).await;
+    let head = b"POST /notes HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\n\
+                 content-length: 17\r\nexpect: 100-continue\r\n\r\n";
+    stream.write_all(head).await.unwrap();
+    until(&mut stream, "100 Continue").await;
+    stream
+}
+
+async fn finish(busy: &mut TcpStream) {
+    busy.write_all(br#"{"firstLine":"a"}"#).await.unwrap();
+    until(busy, "firstLine").await;
+}
+
 #[tokio::test]
 async fn the_connections_of_one_address_are_limited() {
     let server = Running::of(test_app(|settings| settings.connections.per_address = 2)).await;
-    let mut first = server.connect().await;
-    first.write_all(LIVE).await.unwrap();
-    until(&mut first, "\"ok\"").await;
-    let mut second = server.connect().await;
-    second.write_all(LIVE).await.unwrap();
-    until(&mut second, "\"ok\"").await;
+    let first = busy_from(&server, 1).await;
+    let _second = busy_from(&server, 1).await;
     assert_eq!(server.send(LAST).await, "");
     drop(first);
     while !server.send(LAST).await.starts_with("HTTP/1.1 200") {}
+}
+
+#[tokio::test]
+async fn a_new_connection_replaces_the_one_that_has_been_idle_longest() {
+    // The limit of the node with three other addresses, and the limit of the newcomer's own address.
+    for (total, per_address, hosts) in [(3, 10, [2, 3, 4]), (10, 3, [1, 1, 1])] {
+        let server = Running::of(test_app(|settings| {
+            settings.connections.total = total;
+            settings.connections.per_address = per_address;
+        }))
+        .await;
+        let mut busy = busy_from(&server, hosts[0]).await;
+        let mut recent = busy_from(&server, hosts[1]).await;
+        let mut longest = busy_from(&server, hosts[2]).await;
+        finish(&mut longest).await;
+        finish(&mut recent).await;
+
+        wait::until("a new client is served", async || {
+            server.send(LAST).await.starts_with("HTTP/1.1 200").then_some(())
+        })
+        .await;
+        assert_eq!(until_closed(&mut longest).await, "");
+        finish(&mut busy).await;
+        recent.write_all(LIVE).await.unwrap();
+        until(&mut recent, "\"ok\"").await;
+    }
+}
+
+#[tokio::test]
+async fn the_slow_requests_of_one_address_leave_a_connection_for_another() {
+    let server = Running::of(test_app(|settings| settings.connections.total = 3)).await;
+    let mut other = busy_from(&server, 2).await;
+    let mut oldest = busy_from(&server, 3).await;
+    let _newest = busy_from(&server, 3).await;
+    assert_eq!(until_closed(&mut connect_from(&server, 3).await).await, "");
+    assert!(server.send(LAST).await.starts_with("HTTP/1.1 200"));
+    assert_eq!(until_closed(&mut oldest).await, "");
+    finish(&mut other).await;
 }
 
 /// Creates an application with the endpoint `/gate`. It signals that a request has arrived, and

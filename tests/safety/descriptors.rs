@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use janua_tests::Node;
+use janua_tests::{Node, wait};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -35,7 +35,12 @@ async fn many_connections_leave_descriptors_for_the_log() {
     for _ in 0..200 {
         crowd.extend(connect(&node.api.address()).await);
     }
-    assert!((80..=88).contains(&crowd.len()), "{} of them were let in", crowd.len());
+    assert!(crowd.len() >= 72, "{} of them were let in", crowd.len());
+    wait::until("an idle one makes room", async || connect(&node.api.address()).await).await;
+    let files = fs::read_dir(format!("/proc/{}/fd", node.process_id())).expect("open files");
+    let targets = files.filter_map(|file| fs::read_link(file.ok()?.path()).ok());
+    let sockets = targets.filter(|target| target.to_string_lossy().starts_with("socket:")).count();
+    assert!(sockets < 88 + 16, "{sockets} sockets, with those of the node itself");
     alice.log_in().await.expect_active().await;
     drop(crowd);
     node.restart().await;

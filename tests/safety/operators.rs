@@ -9,6 +9,7 @@ use std::time::Duration;
 use janua_tests::cluster::{Cluster, is_ready};
 use janua_tests::command::{Backup, Janua};
 use janua_tests::node::client;
+use janua_tests::partial_request::PartialRequest;
 use janua_tests::program::workspace;
 use janua_tests::requirements::{Requirement, require};
 use janua_tests::users::PASSWORD;
@@ -162,9 +163,12 @@ async fn streams_leave_connections_for_other_requests() {
     let setup = Node::with("http.max_connections", 30).with("sessions.streams", 30);
     let node = setup.start().await;
     let alice = node.register("alice").await;
-    // With these connections, the reserve ends the streams before the user's share does.
-    let connect = |_| std::net::TcpStream::connect(node.api.address()).expect("a connection");
-    let _idle: Vec<_> = (0..20).map(connect).collect();
+    // With these requests, the reserve ends the streams before the user's share does.
+    let mut busy = Vec::new();
+    for _ in 0..20 {
+        let request = node.api.request(Method::POST, "/auth/refresh");
+        busy.push(PartialRequest::begin(request.json(&serde_json::json!({})), 1).await);
+    }
     let mut streams = Vec::new();
     let rejected = loop {
         let request = alice.session.request(Method::GET, "/sessions/current/stream");

@@ -19,6 +19,8 @@ use parking_lot::Mutex;
 use tokio::sync::SetOnce;
 use tokio::time::Instant;
 
+pub use self::order::longest_idle_first;
+
 /// Memory of a request in progress, apart from its head and its body.
 pub const REQUEST_BYTES: usize = 32 * 1024;
 
@@ -119,7 +121,8 @@ impl MemoryPool {
         let needs_room = |_: &&Place| self.keeps_more_than(self.limit - self.limit / 8);
         // A connection that grows is receiving its next request.
         let others = places.iter().map(Arc::as_ref).filter(|place| place.id != growing.id);
-        order::longest_idle_first(others).take_while(needs_room).for_each(Place::displace);
+        let idle = longest_idle_first(others.map(|place| ((), place))).map(|((), place)| place);
+        idle.take_while(needs_room).for_each(Place::displace);
         if !self.keeps_more_than(self.limit) {
             return;
         }
@@ -148,6 +151,11 @@ impl Place {
     /// Returns the pool of this place.
     pub fn pool(&self) -> &MemoryPool {
         &self.pool
+    }
+
+    /// Returns a number that no other place has. An older place has a lower one.
+    pub fn id(&self) -> u64 {
+        self.id
     }
 
     /// Tells the owner to end its work.

@@ -17,19 +17,20 @@ enum Group {
     Proxy(u64),
 }
 
-/// Returns the idle connections, beginning with the one that has been idle longest.
-pub fn longest_idle_first<'a>(
-    places: impl Iterator<Item = &'a Place>,
-) -> impl Iterator<Item = &'a Place> {
+/// Returns the idle connections with their labels, beginning with the one that has been idle longest.
+pub fn longest_idle_first<'a, L>(
+    places: impl Iterator<Item = (L, &'a Place)>,
+) -> impl Iterator<Item = (L, &'a Place)> {
     let now = Instant::now();
-    let idle_since = |place: &'a Place| {
+    let idle_since = |(label, place): (L, &'a Place)| {
         let usage = *place.usage.lock();
-        let is_idle = usage.charges == 0 && usage.since + MIN_IDLE <= now;
-        (is_idle && !matches!(place.holder, Holder::Request(_))).then_some((usage.since, place))
+        let is_connection = !matches!(place.holder, Holder::Request(_));
+        let is_idle = is_connection && usage.charges == 0 && usage.since + MIN_IDLE <= now;
+        is_idle.then_some((usage.since, label, place))
     };
     let mut idle: Vec<_> = places.filter_map(idle_since).collect();
-    idle.sort_unstable_by_key(|(since, _)| *since);
-    idle.into_iter().map(|(_, place)| place)
+    idle.sort_unstable_by_key(|(since, ..)| *since);
+    idle.into_iter().map(|(_, label, place)| (label, place))
 }
 
 /// Returns the places. Each is the largest of the network that holds most without the earlier ones.

@@ -103,8 +103,8 @@ impl RunningServer {
         let server = Arc::new(Server {
             http: connection::protocol(&app.settings),
             tls: handshake::configure(&app)?,
-            admission: Arc::new(Admission::new(&app.settings)),
-            admin_admission: Arc::new(Admission::new(&app.settings)),
+            admission: Arc::new(Admission::new(&app.settings, app.memory.clone())),
+            admin_admission: Arc::new(Admission::new(&app.settings, app.memory.clone())),
             handle: Handle::current(),
             tasks: TaskTracker::new(),
             mounted_bodies: TaskTracker::new(),
@@ -222,7 +222,7 @@ impl Server {
     ) {
         // Beyond a connection limit, the stream is dropped here, before it costs a task or a TLS handshake.
         let Some(permit) = self.admission(kind).admit(peer) else { return };
-        let place = self.app.memory.take(permit.holder(), buffers::CONNECTION_BYTES);
+        let place = Arc::clone(&permit.place);
         let server = Arc::clone(self);
         self.spawn("HTTP connection", async move {
             let _permit = permit;
