@@ -154,13 +154,11 @@ pub struct Sizes {
     pub import: u64,
     /// Maximum size of the request line and the headers together, in bytes.
     pub head: usize,
-    /// Maximum number of headers.
-    pub headers: usize,
 }
 
 impl Default for Sizes {
     fn default() -> Self {
-        Self { body: 1024 * 1024, import: 256 * 1024 * 1024, head: 16 * 1024, headers: 64 }
+        Self { body: 1024 * 1024, import: 256 * 1024 * 1024, head: 16 * 1024 }
     }
 }
 

@@ -2,11 +2,12 @@
 
 use bytes::Bytes;
 use http::Request;
-use http_body_util::Empty;
+use http_body_util::{BodyExt, Empty};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::runtime::Handle;
 
 use crate::support::{Running, test_app};
+use crate::test_server::TestServer;
 
 #[tokio::test]
 async fn a_request_with_two_hosts_is_rejected() {
@@ -59,7 +60,7 @@ async fn a_large_head_results_in_an_error_response_over_http_2_too() {
     let (mut client, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), io).await.unwrap();
     Handle::current().spawn(connection);
-    for (count, length) in [(12, 3000), (800, 8)] {
+    for (count, length) in [(12, 3000), (800, 24)] {
         let mut request = Request::get("http://a/health/live");
         for number in 0..count {
             request = request.header(format!("x-{number}"), "y".repeat(length));
@@ -71,6 +72,27 @@ async fn a_large_head_results_in_an_error_response_over_http_2_too() {
             assert!(answer.headers().contains_key(header), "{count} headers: {header}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_page_opens_with_many_small_cookies_in_http_2() {
+    let server = TestServer::new().await;
+    server.register("ada@example.com").await;
+    let session = server.sign_in("ada@example.com").await;
+    let running = Running::of(server.app.clone()).await;
+    let io = TokioIo::new(running.connect().await);
+    let (mut client, connection) =
+        hyper::client::conn::http2::handshake(TokioExecutor::new(), io).await.unwrap();
+    Handle::current().spawn(connection);
+    // Browsers keep up to 180 cookies of a domain, and send each as a header.
+    let others = (0..180).map(|number| format!("c{number}=1"));
+    let cookies = others.chain(session.split("; ").map(String::from));
+    let request = Request::get("http://localhost:3000/ui/account");
+    let request = cookies.fold(request, |request, cookie| request.header("cookie", cookie));
+    let page = client.send_request(request.body(Empty::<Bytes>::new()).unwrap()).await.unwrap();
+    assert_eq!(page.status(), 200);
+    let text = page.into_body().collect().await.unwrap().to_bytes();
+    assert!(String::from_utf8_lossy(&text).contains("ada@example.com"));
 }
 
 #[tokio::test]

@@ -255,10 +255,10 @@ async fn a_body_must_be_json() {
 }
 
 #[tokio::test]
-async fn too_many_or_too_large_headers_are_rejected() {
+async fn headers_are_limited_by_their_bytes_alone() {
     let app = test_app(|_| {});
     let many = (0..70).fold(get("/notes"), |request, n| request.header(format!("x-{n}"), "1"));
-    send(&app, many, "").await.expect_error(431, "headers_too_large");
+    assert_eq!(send(&app, many, "").await.status, 200);
     let large = get("/notes").header("x-large", "x".repeat(17_000));
     send(&app, large, "").await.expect_error(431, "headers_too_large");
 }

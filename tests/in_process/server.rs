@@ -188,27 +188,22 @@ async fn a_flood_of_headers_is_rejected() {
             (0..count).map(|n| format!("x-{n}: {}\r\n", "y".repeat(length))).collect();
         format!("GET /health/live HTTP/1.1\r\nhost: a\r\n{lines}\r\n").into_bytes()
     };
-    for (count, length) in [(80, 1), (1, 20_000)] {
+    for (count, length) in [(80, 250), (1, 20_000)] {
         let answer = server.send(&flood(count, length)).await;
         assert!(answer.starts_with("HTTP/1.1 431"), "{answer}");
         assert!(answer.contains("\"headers_too_large\""), "{answer}");
     }
-    let answer = server.send(&flood(500, 1)).await;
+    let answer = server.send(&flood(600, 1)).await;
     assert!(answer.starts_with("HTTP/1.1 431"), "beyond hyper's own limit: {answer}");
 }
 
 #[tokio::test]
-async fn the_header_limit_may_exceed_the_default_of_hyper() {
-    let server = Running::of(test_app(|settings| settings.sizes.headers = 200)).await;
-    let with = |count: usize| {
-        let lines: String = (0..count).map(|n| format!("x-{n}: y\r\n")).collect();
-        format!("GET /health/live HTTP/1.1\r\nhost: a\r\nconnection: close\r\n{lines}\r\n")
-    };
-    let answer = server.send(with(198).as_bytes()).await;
+async fn many_small_headers_are_accepted() {
+    let server = Running::of(test_app(|_| {})).await;
+    let lines: String = (0..500).map(|n| format!("x-{n}: y\r\n")).collect();
+    let head = format!("GET /health/live HTTP/1.1\r\nhost: a\r\nconnection: close\r\n{lines}\r\n");
+    let answer = server.send(head.as_bytes()).await;
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
-    let answer = server.send(with(199).as_bytes()).await;
-    assert!(answer.starts_with("HTTP/1.1 431"), "{answer}");
-    assert!(answer.contains("\"headers_too_large\""), "{answer}");
 }
 
 /// Opens a connection from 127.0.0.`host`.

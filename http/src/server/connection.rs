@@ -44,8 +44,8 @@ where
     }
 }
 
-/// Default limit of hyper for the number of HTTP/1.1 headers.
-const HYPER_HEADERS: usize = 100;
+/// Bytes of the limit for a head that allow one HTTP/1.1 header. hyper needs a number, and reserves memory for it.
+const BYTES_PER_HEADER: usize = 32;
 
 /// Ratio of hyper's size limit for a head to the configured one. An incomplete head is kept in
 /// memory, so the ratio must be small.
@@ -62,10 +62,7 @@ pub fn protocol(settings: &Settings) -> auto::Builder<Spawner> {
     let list = u32::try_from(head).unwrap_or(u32::MAX);
     let mut builder = auto::Builder::new(Spawner(Handle::current()));
     builder.http1().timer(TokioTimer::new()).header_read_timeout(None).max_buf_size(head);
-    // Set only if necessary: with an explicit limit, hyper allocates the headers for every request.
-    if settings.sizes.headers >= HYPER_HEADERS {
-        builder.http1().max_headers(settings.sizes.headers + 1);
-    }
+    builder.http1().max_headers(head / HYPER_HEAD_RATIO / BYTES_PER_HEADER);
     builder
         .http2()
         .timer(TokioTimer::new())

@@ -32,16 +32,16 @@ pub(super) fn check(request: &Incoming<'_>) -> Result<(), Error> {
 
 /// Checks the size of the head. The HTTP library has higher limits of its own, without the JSON
 /// envelope.
+///
+/// Decision: the number of headers has no limit, because an HTTP/2 browser sends each cookie as a header of its own
+/// (RFC 9113 §8.2.3).
 fn check_size(app: &App, request: &RequestHead) -> Result<(), Error> {
-    let sizes = &app.settings.sizes;
+    let max = app.settings.sizes.head;
     let line = request.uri.path().len() + request.uri.query().map_or(0, str::len);
     let size = |(name, value): (&HeaderName, &HeaderValue)| name.as_str().len() + value.len();
     let total = line + request.headers.iter().map(size).sum::<usize>();
-    if request.headers.len() > sizes.headers || total > sizes.head {
-        let message = format!(
-            "Send at most {} headers, and {} bytes of them with the path",
-            sizes.headers, sizes.head
-        );
+    if total > max {
+        let message = format!("Send at most {max} bytes of headers, with the path");
         return Err(Error::new(Code::HeadersTooLarge, message).closing());
     }
     Ok(())

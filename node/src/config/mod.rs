@@ -91,7 +91,6 @@ sections! {
         max_body_bytes: Bytes,
         max_import_bytes: Bytes,
         max_header_bytes: Number<8192, 1_048_576>,
-        max_headers: Number<16, 1024>,
         max_connections: Number<1, 1_000_000>,
         max_connections_per_address: Number<1, 1_000_000>,
         max_streams: Number<1, 10_000>,

@@ -395,7 +395,6 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
             body: saturate(http.max_body_bytes),
             import: http.max_import_bytes.0,
             head: saturate(http.max_header_bytes),
-            headers: saturate(http.max_headers),
         },
         timeouts: Timeouts {
             head: http.header_timeout.0,
