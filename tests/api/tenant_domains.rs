@@ -78,8 +78,9 @@ async fn the_host_selects_its_tenant_and_serves_nothing_else() {
     api.for_tenant("acme-inc").me(&alice.session.access_token).await.expect_ok(200);
     for (header, host, status) in [
         ("Host", "ACME.localhost.:1", 200),
-        ("Host", "janua.internal", 401),
-        ("X-Forwarded-Host", "acme.localhost", 401),
+        ("Host", "janua", 401),
+        ("Host", "janua.internal", 421),
+        ("X-Forwarded-Host", "acme.localhost", 421),
     ] {
         let login = node.api.request(Method::POST, "/auth/login").header(header, host);
         answer(login.json(&json!({ "email": alice.email, "password": PASSWORD })))

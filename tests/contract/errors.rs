@@ -30,6 +30,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_bodies().boxed_local(),
         of_credentials().boxed_local(),
         of_tenants().boxed_local(),
+        of_hosts().boxed_local(),
         of_tenant_operations().boxed_local(),
         of_sign_up().boxed_local(),
         of_sessions().boxed_local(),
@@ -110,6 +111,14 @@ async fn of_credentials() -> Vec<(u16, String)> {
     answer(node.server(Method::POST, &format!("/users/{}/suspend", bob.id))).await.expect_ok(200);
     found.push(met(bob.guess(PASSWORD).await));
     found
+}
+
+async fn of_hosts() -> Vec<(u16, String)> {
+    let node = Node::start().await;
+    let acme = json!({ "slug": "acme" });
+    node.operator(Method::POST, "/admin/tenants", Some(acme)).await.expect_ok(201);
+    let login = node.api.request(Method::POST, "/auth/login").header("Host", "unknown.example");
+    vec![met(answer(login).await)]
 }
 
 async fn of_tenants() -> Vec<(u16, String)> {

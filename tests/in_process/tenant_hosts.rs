@@ -4,7 +4,7 @@ use http::Request;
 use serde_json::{Value, json};
 
 use crate::support::{TestResponse, send};
-use crate::test_server::{TestServer, bearing};
+use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 /// Starts a server whose tenant `acme` has the host `a.example`.
 async fn start() -> TestServer {
@@ -68,9 +68,12 @@ async fn no_page_is_served_if_a_proxy_reports_the_host_of_another_tenant() {
         let request = Request::get("/ui/sign-in").header("host", host).header(header, value);
         assert_eq!(send(&server.app, request, "").await.status, status, "{host}: {value}");
     }
-    for (request, status) in
-        [(Request::post("/ui/sign-in"), 421), (Request::get("/.well-known/jwks.json"), 200)]
-    {
+    for (request, status) in [
+        (Request::post("/ui/sign-in"), 421),
+        (Request::post("/auth/login"), 421),
+        (Request::get("/.well-known/jwks.json"), 421),
+        (Request::get("/tenants/acme/.well-known/jwks.json"), 200),
+    ] {
         let request = request.header("host", "localhost").header("x-forwarded-host", "b.example");
         assert_eq!(send(&server.app, request, "").await.status, status);
     }
@@ -179,10 +182,41 @@ async fn a_former_host_ends_with_its_release_its_reassignment_or_the_erasure() {
     change(&server, "default", json!({ "publicUrl": "https://b.example" })).await;
     let released = change(&server, "acme", json!({ "releaseHost": "A.example" })).await;
     assert_eq!(released["formerHosts"], json!(["c.example"]));
-    for (host, status) in [("a.example", 200), ("b.example", 200), ("c.example", 302)] {
+    for (host, status) in [("a.example", 421), ("b.example", 200), ("c.example", 302)] {
         assert_eq!(status_at(host).await, status, "{host}");
     }
     let erasure = bearing(Request::delete("/admin/tenants/acme?purge=true"), &server.operator);
     assert_eq!(send(&server.app, erasure, "").await.status, 200);
     assert_eq!(status_at("c.example").await, 200);
+}
+
+#[tokio::test]
+async fn at_a_released_host_only_a_request_that_names_its_tenant_is_served() {
+    let server = start().await;
+    let registered = server.register("alice@example.com").await;
+    change(&server, "acme", json!({ "publicUrl": "https://b.example" })).await;
+    change(&server, "acme", json!({ "releaseHost": "a.example" })).await;
+    let credentials = json!({ "email": "alice@example.com", "password": PASSWORD });
+    let log_in = async |host: &str, (name, value): (&str, &str)| {
+        let request = Request::post("/auth/login").header("host", host).header(name, value);
+        server.send(request, &credentials).await
+    };
+    let anonymous = ("accept", "*/*");
+    for header in [anonymous, ("x-api-key", "your-api-key"), ("authorization", "Bearer null")] {
+        log_in("a.example", header).await.expect_error(421, "misdirected_request");
+    }
+    for (host, header) in [
+        ("a.example", ("x-api-key", server.publishable.as_str())),
+        ("a.example", ("x-tenant-id", "default")),
+        ("localhost:3000", anonymous),
+        ("janua:3000", anonymous),
+        ("10.0.0.5:3000", anonymous),
+    ] {
+        assert_eq!(log_in(host, header).await.status, 200, "{host}: {header:?}");
+    }
+    let me = bearing(Request::get("/users/me"), &token(&registered)).header("host", "a.example");
+    assert_eq!(send(&server.app, me, "").await.status, 200);
+    let refresh = Request::post("/auth/refresh").header("host", "a.example");
+    let body = json!({ "refreshToken": registered["session"]["refreshToken"] });
+    assert_eq!(server.send(refresh, &body).await.status, 200);
 }

@@ -29,6 +29,9 @@ impl Endpoint {
             // exist.
             codes.extend([Code::ValidationError, Code::ResourceNotFound]);
         }
+        if self.may_use_default_tenant() {
+            codes.push(Code::MisdirectedRequest);
+        }
         match self.access {
             Access::Service => {}
             Access::Public => codes.extend([Code::TenantMismatch, Code::InvalidToken]),

@@ -405,6 +405,14 @@ impl Endpoint {
         self.path.starts_with(CONSOLE_PREFIX) || self.path == "/console"
     }
 
+    /// True if a request whose headers name no tenant reaches the default one.
+    pub(crate) fn may_use_default_tenant(&self) -> bool {
+        self.access.has_tenant()
+            && !self.tenant_from_body
+            && !self.path.contains("{tenantId}")
+            && !is_administrative(self.path)
+    }
+
     /// True if the endpoint reports the health of the node.
     pub fn is_health_check(&self) -> bool {
         self.path.starts_with("/health/")

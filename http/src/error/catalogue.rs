@@ -27,6 +27,9 @@ catalogue! {
     /// The request line and headers exceed the limit.
     HeadersTooLarge() = row(S::REQUEST_HEADER_FIELDS_TOO_LARGE, "headers_too_large",
         "The headers are too large; send fewer or shorter ones");
+    /// The request names no tenant, and its host belongs neither to the cluster nor to a tenant.
+    MisdirectedRequest() = row(S::MISDIRECTED_REQUEST, "misdirected_request",
+        "This host serves no tenant; name yours by X-API-Key or X-Tenant-ID");
     /// The body did not arrive in time.
     RequestTimeout() = row(S::REQUEST_TIMEOUT, "request_timeout",
         "The body did not arrive in time; send it again");

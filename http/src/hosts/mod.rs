@@ -25,11 +25,11 @@ use janua_state::identity::tenants::host_of;
 use tokio::time::Instant;
 use url::Url;
 
-pub(crate) use self::redirect::replaced_host_page;
+use self::redirect::replaced_host_page;
 use crate::app::{App, Listener};
 use crate::caller::console::CONSOLE;
 use crate::caller::{Caller, Claims, TENANT_ID};
-use crate::endpoint::{Endpoint, is_administrative};
+use crate::endpoint::{Access, Endpoint, is_administrative};
 use crate::error::{Code, Error};
 use crate::request::request_head::RequestHead;
 use crate::response::output::Response;
@@ -98,23 +98,58 @@ impl Site {
         Some(redirect_from_former(app, former, request))
     }
 
-    /// True if a browser opens an endpoint at a host that must not serve it.
+    /// Returns the response for a request to an endpoint that this host must not serve.
     ///
-    /// Invariant: with several tenants, only a known host serves pages. The visitor of a released host, or of a proxy that
-    /// replaces `Host`, would otherwise enter a password on the page of the default tenant, whose hook can receive it.
-    pub fn is_misdirected(&self, app: &App, endpoint: &Endpoint, request: &RequestHead) -> bool {
-        if !endpoint.is_navigation()
-            || endpoint.serves_backends
-            || request.listener != Listener::Public
-        {
-            return false;
+    /// Invariant: with several tenants, only a known host serves pages, and requests that name no tenant. The visitor of a
+    /// released host, or of a proxy that replaces `Host`, would otherwise send a password to the default tenant, whose
+    /// hook can receive it.
+    pub fn refuse_misdirected(
+        &self,
+        app: &App,
+        endpoint: &Endpoint,
+        request: &RequestHead,
+    ) -> Option<Result<Response, Error>> {
+        if request.listener != Listener::Public {
+            return None;
         }
-        let Ok(runtime) = app.runtime() else { return false };
-        let may_serve = self.host.is_some()
-            || is_at_cluster(app, runtime, request)
-            || Hosts::of(runtime.node()).has_single_tenant();
-        !may_serve || is_replaced(app, request)
+        if endpoint.is_navigation() && !endpoint.serves_backends {
+            let is_refused = self.is_unknown(app, request) || is_replaced(app, request);
+            return is_refused.then(|| replaced_host_page(app, request));
+        }
+        let is_refused = endpoint.may_use_default_tenant()
+            && names_no_tenant(endpoint, &request.headers)
+            && ((has_domain(request) && self.is_unknown(app, request))
+                || is_replaced(app, request));
+        is_refused.then(|| Err(Code::MisdirectedRequest.into()))
     }
+
+    /// True if the cluster has several tenants, and the host belongs neither to the cluster nor to one of them.
+    fn is_unknown(&self, app: &App, request: &RequestHead) -> bool {
+        let Ok(runtime) = app.runtime() else { return false };
+        self.host.is_none()
+            && !is_at_cluster(app, runtime, request)
+            && !Hosts::of(runtime.node()).has_single_tenant()
+    }
+}
+
+/// True if no header selects the tenant. A public endpoint verifies no token, so only one that names its tenant counts.
+fn names_no_tenant(endpoint: &Endpoint, headers: &HeaderMap) -> bool {
+    Claims::read(headers).is_ok_and(|claims| {
+        claims.api_key.is_none()
+            && claims.tenant.is_none()
+            && (claims.bearer.is_none()
+                || (endpoint.access == Access::Public && claims.tenant_of_token().is_none()))
+    })
+}
+
+/// True if the host of a request is a domain. Backends also use IP addresses and names without a dot, such as `janua`.
+fn has_domain(request: &RequestHead) -> bool {
+    name_in(&request.uri, &request.headers)
+        .is_some_and(|name| name.contains('.') && !is_ip_address(name))
+}
+
+fn is_ip_address(name: &str) -> bool {
+    name.starts_with('[') || name.bytes().all(|it| it.is_ascii_digit() || it == b'.')
 }
 
 /// True if a listener answers 404 for a path, although it may have a route.
@@ -149,9 +184,10 @@ pub(crate) fn adapt(
 async fn find(app: &App, head: &Parts, arrival: Instant) -> Option<Arc<TenantHost>> {
     let name = name_in(&head.uri, &head.headers)?;
     let path = head.uri.path();
-    let is_address =
-        name.starts_with('[') || name.bytes().all(|it| it.is_ascii_digit() || it == b'.');
-    if is_address || app.is_cluster_host(name) || matches!(path, "/health/live" | "/health/ready") {
+    if is_ip_address(name)
+        || app.is_cluster_host(name)
+        || matches!(path, "/health/live" | "/health/ready")
+    {
         return None;
     }
     let hosts = || app.runtime().ok().map(|runtime| Hosts::of(runtime.node()));

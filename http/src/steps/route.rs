@@ -10,7 +10,7 @@ use crate::browser::same_origin::{is_foreign_simple_request, is_same_origin};
 use crate::endpoint::router::Parameters;
 use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
-use crate::hosts::{self, loopback};
+use crate::hosts::loopback;
 use crate::response::output::Response;
 
 /// Message of a node that has left the cluster.
@@ -60,8 +60,8 @@ pub(crate) fn find<'a>(request: &'a Incoming<'a>) -> Result<Route<'a>, Box<Early
     }
     fetch_destination::check(endpoint, &head.headers)
         .map_err(|error| early(Some(endpoint), Err(error)))?;
-    if site.is_some_and(|site| site.is_misdirected(app, endpoint, head)) {
-        return Err(by_host(Some(endpoint), hosts::replaced_host_page(app, head)));
+    if let Some(result) = site.and_then(|site| site.refuse_misdirected(app, endpoint, head)) {
+        return Err(by_host(Some(endpoint), result));
     }
     if let Some(redirect) = loopback::redirect(app, endpoint, head) {
         return Err(early(Some(endpoint), Ok(redirect)));

@@ -26,7 +26,7 @@ export interface ErrorFields {
  *   `idempotency_conflict`
  * - credentials: `authentication_required`, `invalid_token`, `session_expired`, `session_revoked`, `account_suspended`,
  *   `impersonation_not_allowed`, `reauthentication_required`
- * - tenant: `resource_not_found`, `tenant_mismatch`, `tenant_suspended`
+ * - tenant: `resource_not_found`, `tenant_mismatch`, `tenant_suspended`, `misdirected_request`
  * - limits: `rate_limit_exceeded`, `quota_exceeded`, `insufficient_storage`
  * - server: `internal_error`, `service_unavailable`, `connection_failed`, `unexpected_response`
  */
