@@ -174,7 +174,8 @@ impl Builder {
     }
 
     /// Serves `/metrics` with a function that renders the application's recorder in Prometheus text format. Without it,
-    /// `/metrics` does not exist, and the console has no load graphs.
+    /// `/metrics` does not exist, and the console has no load graphs. With a public URL, only `http.metrics_listen` and
+    /// `http.admin_listen` serve it.
     pub fn metrics(self, render: impl Fn() -> String + Send + Sync + 'static) -> Self {
         Self { metrics: Some(Arc::new(render)), ..self }
     }

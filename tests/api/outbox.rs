@@ -268,6 +268,7 @@ async fn a_mail_survives_a_server_that_rejects_its_sender() {
     let server = MailServer::start(&setup).await;
     let node = Node::with("mail.smtp_url", server.url(""))
         .with("http.public_url", "https://id.example.com/auth")
+        .with("http.public_metrics", true)
         .start()
         .await;
     node.register("alice").await;

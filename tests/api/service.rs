@@ -79,6 +79,18 @@ async fn the_listener_of_a_scraper_serves_only_metrics_and_health() {
 }
 
 #[tokio::test]
+async fn a_node_with_a_public_url_hides_its_metrics_and_its_members() {
+    for (url, status) in [("https://id.example.com", 404), ("http://localhost:3000", 200)] {
+        let node = Node::with("http.public_url", url).start().await;
+        for path in ["/metrics", "/health/cluster"] {
+            node.api.get(path).await.expect_http(status);
+        }
+        let command = janua_tests::command::Janua::command(["cluster", "status", "--json"]);
+        assert_eq!(command.against(&node).run().await.json()["nodes"][0]["name"], "node-1");
+    }
+}
+
+#[tokio::test]
 async fn the_warnings_of_the_readiness_are_hidden_with_the_metrics() {
     let address = janua_tests::cluster::free_address();
     let store = tempfile::tempdir().unwrap();

@@ -121,6 +121,7 @@ async fn each_failing_system_of_the_cluster_is_shown_everywhere_until_it_is_repa
         .with("acme.ca_file", pebble.ca_file.display())
         .with("http.listen", format!("127.0.0.1:{}", pebble.tls_port))
         .with("http.public_url", format!("https://{HOST}:{}", pebble.tls_port))
+        .with("http.public_metrics", true)
         .with("backup.directory", backups.display())
         .with("backup.interval", "2s")
         .with("mail.smtp_url", format!("smtp://127.0.0.1:{}", mail.port))

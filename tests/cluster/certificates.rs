@@ -43,6 +43,7 @@ fn setup(pebble: &Pebble) -> impl Fn() -> Setup + Send + Sync + use<> {
             .with("acme.ca_file", ca_file.display())
             .with("outbound.allow_private_addresses", false)
             .with("http.public_url", format!("https://{HOST}"))
+            .with("http.public_metrics", true)
             .with("http.listen", free_address())
     }
 }

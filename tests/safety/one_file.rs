@@ -132,7 +132,7 @@ async fn the_data_directory_replaces_the_token_only_at_the_local_port_of_a_runni
 }
 
 #[tokio::test]
-async fn init_hides_the_metrics_and_an_earlier_file_receives_advice() {
+async fn the_metrics_are_hidden_and_a_file_that_publishes_them_receives_advice() {
     let home = tempdir().unwrap();
     init(home.path(), "").await;
     let file = home.path().join("janua.toml");
@@ -145,14 +145,10 @@ async fn init_hides_the_metrics_and_an_earlier_file_receives_advice() {
         let status = janua(home.path(), "cluster status --json").run().await.json();
         let advice = status["advice"].to_string();
         assert_eq!(advice.contains("http.public_metrics"), expected == 200, "{status}");
-
-        let next = tempdir().unwrap();
-        let invited = succeed(home.path(), "cluster invite").await.stdout;
-        succeed(next.path(), invited.strip_prefix("janua ").unwrap()).await;
-        assert_eq!(settings(next.path()).await["http"]["public_metrics"], false);
         node.kill_9();
         let text = fs::read_to_string(&file).unwrap();
-        fs::write(&file, text.replace("public_metrics =", "# public_metrics =")).unwrap();
+        fs::write(&file, text.replace("public_url =", "public_metrics = true\npublic_url ="))
+            .unwrap();
     }
 }
 

@@ -401,7 +401,7 @@ pub fn advice(config: &Config) -> Vec<String> {
             !config.hides_metrics()
                 && config.http.admin_listen.is_none()
                 && !config.http.public_url.is_loopback(),
-            "/metrics is public, and its counters reveal which accounts exist: set http.public_metrics = false",
+            "/metrics is public, and its counters reveal which accounts exist: remove http.public_metrics",
         ),
     ];
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()

@@ -83,7 +83,7 @@ sections! {
         redirect_listen: Option<SocketAddr>,
         admin_listen: Option<SocketAddr>,
         admin_url: Option<WebUrl>,
-        public_metrics: bool,
+        public_metrics: Option<bool>,
         metrics_listen: Option<SocketAddr>,
         trusted_proxies: Vec<IpNet>,
         tls_certificate: Option<PathBuf>,
@@ -279,7 +279,8 @@ impl Config {
     /// True if `http.listen` hides `/metrics`, `/health/cluster` and the warnings of `/health/ready`.
     pub(crate) fn hides_metrics(&self) -> bool {
         let http = &self.http;
-        !http.public_metrics || http.metrics_listen.is_some()
+        let is_public = http.public_metrics.unwrap_or_else(|| http.public_url.is_loopback());
+        !is_public || http.metrics_listen.is_some()
     }
 
     /// Returns the default public URL with the port of the listener.

@@ -72,7 +72,8 @@ async fn only_a_fault_of_a_later_file_itself_keeps_a_starting_node_unready() {
             builder.configuration(file.path()).set("http.admin_listen", "127.0.0.1:0")
         })
         .await;
-        let health = answer(application.api.request(Method::GET, "/health/ready")).await;
+        let admin = application.api.at(&application.node.admin_address().unwrap().to_string());
+        let health = answer(admin.request(Method::GET, "/health/ready")).await;
         let is_named =
             |name: &&str| health.body[*name].to_string().contains("bootstrap.configuration");
         assert_eq!(["reasons", "warnings"].into_iter().find(is_named), list, "{text}");

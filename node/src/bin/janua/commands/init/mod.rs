@@ -246,7 +246,6 @@ impl Init {
         if let Some(url) = &self.domain {
             set("http.public_url", url);
         }
-        set("http.public_metrics", "false");
         if self.behind_proxy {
             set("http.listen", "127.0.0.1:3000");
             set("http.trusted_proxies", "127.0.0.1/32,::1/128");
