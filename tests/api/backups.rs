@@ -210,3 +210,13 @@ async fn a_restored_copy_sends_nothing_until_it_is_resumed_and_has_a_new_epoch()
     assert_eq!(receiver.call(1).await.body["data"]["object"]["id"], alice.id);
     assert_eq!(copy.metric("janua_deliveries_paused").await, Some(0.0));
 }
+
+#[tokio::test]
+async fn a_recovery_key_in_place_of_its_file_is_not_quoted() {
+    let node = Node::start().await;
+    let backup = Backup::of(&node, node.directory()).await;
+    let restore = backup.restore(&node.directory().join("restored"));
+    let refused = restore.and("--recovery-key-file").and(&backup.key).run().await;
+    let text = refused.stdout + &refused.stderr;
+    assert!(text.contains("takes a path") && !text.contains(&backup.key), "{text}");
+}

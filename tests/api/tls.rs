@@ -73,6 +73,41 @@ async fn the_metric_has_the_expiry_of_the_served_certificate() {
 }
 
 #[tokio::test]
+async fn no_message_quotes_a_damaged_or_misplaced_key() {
+    let directory = tempfile::tempdir().unwrap();
+    renew(directory.path());
+    let path = |name| directory.path().join(name).display().to_string();
+    let pem = std::fs::read_to_string(path("key.pem")).unwrap();
+    let secret = &pem.lines().nth(2).unwrap()[..24];
+    // The parser prints a line as a list of numbers.
+    let as_numbers = format!("{:?}", secret.as_bytes()).replace(['[', ']'], "");
+    // As it arrives through an environment variable.
+    let on_one_line = pem.replace('\r', "").replace('\n', "\\n");
+    std::fs::write(path("flat.pem"), &on_one_line).unwrap();
+    let check = async |key: &str, value: &str| {
+        Janua::command(["config", "check"])
+            .and(format!("--set=http.tls_certificate={}", path("certificate.pem")))
+            .and(format!("--set=http.tls_key={}", path("key.pem")))
+            .and(format!("--set={key}={value}"))
+            .run()
+            .await
+    };
+    check("http.tls_key", &path("key.pem")).await.expect_success();
+    for key in ["http.tls_key", "http.tls_certificate", "acme.ca_file", "backup.ca_file"] {
+        for (value, problem) in [
+            (&path("flat.pem"), "line breaks"),
+            (&on_one_line, "must be a path"),
+            (&pem, "must be a path"),
+        ] {
+            let checked = check(key, value).await;
+            let text = checked.stdout + &checked.stderr;
+            assert!(text.contains(problem), "{key}: {text}");
+            assert!(!text.contains(secret) && !text.contains(&as_numbers), "{key}: {text}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn an_expired_certificate_is_reported() {
     let directory = tempfile::tempdir().unwrap();
     let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use janua_services::x509::{self, FileCertificate};
 use rustls::crypto::aws_lc_rs;
-use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
@@ -69,15 +69,27 @@ fn read(files: &TlsFiles) -> io::Result<CertifiedKey> {
     let certificate = &files.certificate;
     let chain = CertificateDer::pem_file_iter(certificate)
         .and_then(Iterator::collect::<Result<Vec<_>, _>>)
-        .map_err(|error| unusable(certificate, "is not a readable PEM certificate", &error))?;
+        .map_err(|error| {
+            unusable(certificate, "is not a readable PEM certificate", &pem_problem(error))
+        })?;
     if chain.is_empty() {
         return Err(unusable(certificate, "contains no certificate", &"nothing found"));
     }
-    let key = PrivateKeyDer::from_pem_file(&files.key)
-        .map_err(|error| unusable(&files.key, "is not a readable PEM private key", &error))?;
+    let key = PrivateKeyDer::from_pem_file(&files.key).map_err(|error| {
+        unusable(&files.key, "is not a readable PEM private key", &pem_problem(error))
+    })?;
     let provider = aws_lc_rs::default_provider();
     CertifiedKey::from_der(chain, key, &provider)
         .map_err(|error| unusable(&files.key, "does not match the certificate", &error))
+}
+
+/// Describes an error of the PEM parser. Its own message quotes the faulty line, which may be a whole private key.
+fn pem_problem(error: pem::Error) -> String {
+    match error {
+        pem::Error::Io(error) => error.to_string(),
+        pem::Error::NoItemsFound => "nothing found".into(),
+        _ => "it is damaged, or has lost its line breaks".into(),
+    }
 }
 
 fn unusable(file: &Path, why: &str, error: &dyn std::fmt::Display) -> io::Error {

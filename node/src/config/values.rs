@@ -39,15 +39,17 @@ impl Setting for String {
     }
 }
 
+/// A key is easily given in place of its path. It is refused here, because each message about the file would quote it.
 impl Setting for PathBuf {
     const PATH: bool = true;
+    const SECRET: bool = true;
 
     fn allowed() -> String {
-        "a path".into()
+        "a path, not the content of a file".into()
     }
 
     fn read(value: &Value) -> Option<Self> {
-        String::read(value).map(Self::from)
+        String::read(value).filter(|text| !text.contains("-----BEGIN")).map(Self::from)
     }
 }
 

@@ -15,7 +15,8 @@ impl Trust {
     /// Trusts the authorities in a PEM file in addition to those of the system.
     pub fn with_authority(pem: &[u8]) -> Result<Self, String> {
         let authorities: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-        let authorities = authorities.map_err(|error| error.to_string())?;
+        // The parser's message quotes the faulty line, and such a file may also contain a private key.
+        let authorities = authorities.map_err(|_| "it is damaged, or has lost its line breaks")?;
         if authorities.is_empty() {
             return Err("it contains no PEM certificate".into());
         }

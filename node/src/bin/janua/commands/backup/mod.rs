@@ -91,6 +91,10 @@ impl KeySource {
     /// Reads the key, if one is given.
     pub fn read(&self) -> Result<Option<RecoveryKey>, Failure> {
         let (text, from) = match &self.recovery_key_file {
+            Some(path) if path.to_string_lossy().parse::<RecoveryKey>().is_ok() => {
+                let message = "--recovery-key-file takes a path; give a key by JANUA_RECOVERY_KEY";
+                return Err(Failure::Usage(message.into()));
+            }
             Some(path) => {
                 let text = fs::read_to_string(path).map_err(|error| {
                     failed(format!("recovery key {} cannot be read: {error}", path.display()))
