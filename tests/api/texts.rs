@@ -62,7 +62,7 @@ async fn an_uploaded_logo_appears_on_the_pages_and_in_no_event() {
         let request = node.server(Method::PUT, &format!("/tenant/logos/{scheme}"));
         answer(request.json(&json!({ "image": STANDARD.encode(file) }))).await
     };
-    let mut webp = b"RIFF0000WEBP".to_vec();
+    let mut webp = b"RIFF\xf8\xff\x01\0WEBPVP8L\xec\xff\x01\0".to_vec();
     webp.resize(128 * 1024 + 1, b'x');
     for file in [&webp[..], b"<svg xmlns='http://www.w3.org/2000/svg'/>", b""] {
         upload("light", file).await.expect_error(400, "validation_error");
@@ -75,10 +75,10 @@ async fn an_uploaded_logo_appears_on_the_pages_and_in_no_event() {
     assert!(node.api.get("/ui/sign-in").await.text.contains(&format!("<img src=\"{url}\"")));
 
     let path = &url[url.find("/tenants/").unwrap()..];
-    let served =
-        answer(node.api.request(Method::GET, path).header("Sec-Fetch-Dest", "image")).await;
-    assert_eq!(served.headers["content-type"], "image/webp");
-    assert_eq!(served.text.as_bytes(), webp);
+    let request = node.api.request(Method::GET, path).header("Sec-Fetch-Dest", "image");
+    let served = request.send().await.unwrap();
+    assert_eq!(served.headers()["content-type"], "image/webp");
+    assert_eq!(served.bytes().await.unwrap(), webp);
     let events =
         answer(node.server(Method::POST, "/audit/events").json(&json!({}))).await.expect_ok(200);
     assert!(events.text.contains("logos.light") && events.text.len() < 20_000);

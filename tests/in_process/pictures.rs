@@ -9,25 +9,57 @@ use serde_json::{Value, json};
 use crate::support::{TestResponse, send};
 use crate::test_server::{TestServer, bearing, token};
 
-/// The header of a PNG file, followed by any bytes.
-fn png(width: u32, height: u32, rest: &[u8]) -> Vec<u8> {
-    [&b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR"[..], &width.to_be_bytes(), &height.to_be_bytes(), rest]
-        .concat()
+fn png_chunk(kind: &[u8; 4], content: &[u8]) -> Vec<u8> {
+    let mut crc = flate2::Crc::new();
+    crc.update(&[kind, content].concat());
+    [&(content.len() as u32).to_be_bytes(), kind, content, &crc.sum().to_be_bytes()].concat()
+}
+
+/// A PNG file with further chunks after its header.
+fn png_with(width: u32, height: u32, chunks: &[Vec<u8>]) -> Vec<u8> {
+    let header = [&width.to_be_bytes()[..], &height.to_be_bytes(), &[8, 0, 0, 0, 0]].concat();
+    let signature = b"\x89PNG\r\n\x1a\n".to_vec();
+    [signature, png_chunk(b"IHDR", &header), chunks.concat(), png_chunk(b"IEND", b"")].concat()
+}
+
+/// A PNG file with 57 bytes around any pixels.
+fn png(width: u32, height: u32, pixels: &[u8]) -> Vec<u8> {
+    png_with(width, height, &[png_chunk(b"IDAT", pixels)])
+}
+
+fn jpeg_segment(marker: u8, content: &[u8]) -> Vec<u8> {
+    [&[0xff, marker], &(content.len() as u16 + 2).to_be_bytes(), content].concat()
+}
+
+/// A scan whose data has an escaped FF and a restart marker.
+const SCAN: &[u8] = b"\xff\xda\0\x08\x01\x01\0\0\x3f\0pi\xff\0xe\xff\xd0ls";
+
+/// A JPEG file with further bytes before its frame, and after its first scan.
+fn jpeg_with(side: u16, before: &[u8], after: &[u8]) -> Vec<u8> {
+    let side = side.to_be_bytes();
+    let frame = jpeg_segment(0xc0, &[&[8][..], &side, &side, b"\x01\x01\x11\0"].concat());
+    [b"\xff\xd8", before, &frame, SCAN, after, b"\xff\xd9"].concat()
 }
 
 fn jpeg(side: u16) -> Vec<u8> {
-    [
-        &b"\xff\xd8\xff\xc0\0\x0b\x08"[..],
-        &side.to_be_bytes(),
-        &side.to_be_bytes(),
-        b"\x01\x01\x11\0",
-    ]
-    .concat()
+    jpeg_with(side, b"", b"")
+}
+
+fn riff_chunk(id: &[u8; 4], content: &[u8]) -> Vec<u8> {
+    let padding = &[0][..content.len() % 2];
+    [id, &(content.len() as u32).to_le_bytes(), content, padding].concat()
+}
+
+/// A transparent WebP file with further flags, and further chunks after its pixels.
+fn webp_with(side: u32, flags: u8, chunks: &[Vec<u8>]) -> Vec<u8> {
+    let side = &(side - 1).to_le_bytes()[..3];
+    let header = riff_chunk(b"VP8X", &[&[0x10 | flags, 0, 0, 0], side, side].concat());
+    let pixels = [riff_chunk(b"ALPH", b"alpha"), riff_chunk(b"VP8 ", b"pixels")].concat();
+    riff_chunk(b"RIFF", &[b"WEBP".to_vec(), header, pixels, chunks.concat()].concat())
 }
 
 fn webp(side: u32) -> Vec<u8> {
-    let side = &(side - 1).to_le_bytes()[..3];
-    [b"RIFF\x16\0\0\0WEBPVP8X\x0a\0\0\0\0\0\0\0", side, side].concat()
+    webp_with(side, 0, &[])
 }
 
 fn sent_by(request: Builder, token: &str) -> Builder {
@@ -64,14 +96,15 @@ async fn only_a_small_image_is_accepted_and_no_file_becomes_a_page() {
     let ada = token(&server.register("ada@example.com").await);
     let svg = b"<svg xmlns='http://www.w3.org/2000/svg' onload='alert(1)'/>".to_vec();
     let html = b"\x89PNG\r\n\x1a\n<html><script>alert(1)</script></html>".to_vec();
-    let too_long = png(1, 1, &[0; 32 * 1024 - 23]);
+    let too_long = png(1, 1, &[0; 32 * 1024 - 56]);
     // A browser ignores the marker FF 00, and decodes the large frame behind it.
     let decoy = [b"\xff\xd8\xff\0\0\x0f", &jpeg(16_000)[2..], &jpeg(1)[2..]].concat();
     for file in [
         decoy,
-        [jpeg(1024), b"\xff\xda".repeat(33)].concat(),
-        png(1, 1, b"acTL"),
-        [&webp(1)[..], b"ANMF"].concat(),
+        jpeg_with(1024, b"", &SCAN.repeat(32)),
+        png_with(1, 1, &[png_chunk(b"acTL", b"")]),
+        webp_with(1, 0, &[riff_chunk(b"ANMF", b"")]),
+        png(1, 1, b"truncated")[..45].to_vec(),
         svg,
         html,
         too_long,
@@ -85,7 +118,7 @@ async fn only_a_small_image_is_accepted_and_no_file_becomes_a_page() {
         server.upload("/users/me/avatar", &ada, &file).await.expect_error(400, "validation_error");
     }
     for (file, media_type) in [
-        (png(1024, 1024, &[0; 32 * 1024 - 24]), "image/png"),
+        (png(1024, 1024, &[0; 32 * 1024 - 57]), "image/png"),
         (png(1, 1, b"<script>alert(1)</script>"), "image/png"),
         (jpeg(1024), "image/jpeg"),
         (webp(1024), "image/webp"),
@@ -95,6 +128,53 @@ async fn only_a_small_image_is_accepted_and_no_file_becomes_a_page() {
         assert_eq!((shown.header("content-type"), &*shown.body), (media_type, &*file));
         assert_eq!(shown.header("x-content-type-options"), "nosniff");
         assert!(shown.header("content-security-policy").starts_with("default-src 'none'"));
+    }
+}
+
+#[tokio::test]
+async fn a_photo_loses_its_metadata_and_keeps_its_orientation() {
+    const PLACE: &[u8] = b"52.3676 N 4.9041 E\0";
+    // The orientation 6, and a directory of GPS data with one text.
+    let exif = [
+        &b"II*\0\x08\0\0\0\x02\0"[..],
+        b"\x12\x01\x03\0\x01\0\0\0\x06\0\0\0",
+        b"\x25\x88\x04\0\x01\0\0\0\x26\0\0\0\0\0\0\0",
+        b"\x01\0\x12\0\x02\0\x13\0\0\0\x38\0\0\0\0\0\0\0",
+        PLACE,
+    ]
+    .concat();
+    let turned = b"MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0";
+    let in_jpeg = |exif: &[u8]| jpeg_segment(0xe1, &[b"Exif\0\0", exif].concat());
+    let colours = jpeg_segment(0xe2, b"ICC_PROFILE\0\x01\x01colours");
+    let comment = jpeg_segment(0xfe, PLACE);
+    let before = [in_jpeg(&exif), jpeg_segment(0xed, PLACE), colours.clone(), comment.clone()];
+    let second_image = jpeg_with(1, &in_jpeg(&exif), b"");
+    let pixels = png_chunk(b"IDAT", b"pixels");
+    let png_chunks = [png_chunk(b"eXIf", &exif), png_chunk(b"iTXt", PLACE), pixels.clone()];
+    let photos = [
+        (
+            [jpeg_with(9, &before.concat(), &[&comment, SCAN].concat()), second_image].concat(),
+            jpeg_with(9, &[in_jpeg(turned), colours].concat(), SCAN),
+        ),
+        (jpeg_with(9, &in_jpeg(PLACE), b""), jpeg(9)),
+        (
+            [&png_with(9, 9, &png_chunks), PLACE].concat(),
+            png_with(9, 9, &[png_chunk(b"eXIf", turned), pixels]),
+        ),
+        (
+            webp_with(9, 0b1100, &[riff_chunk(b"EXIF", &exif), riff_chunk(b"XMP ", PLACE)]),
+            webp_with(9, 0b1000, &[riff_chunk(b"EXIF", turned)]),
+        ),
+    ];
+    let server = TestServer::new().await;
+    let ada = token(&server.register("ada@example.com").await);
+    for (photo, expected) in photos {
+        for (path, token, field) in
+            [("/users/me/avatar", &ada, "avatar"), ("/tenant/logos/light", &server.secret, "url")]
+        {
+            let uploaded = server.upload(path, token, &photo).await.json();
+            assert_eq!(server.download(&uploaded["data"][field]).await.body, expected, "{path}");
+        }
     }
 }
 

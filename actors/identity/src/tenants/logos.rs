@@ -5,15 +5,19 @@ use janua_state::frame::command::Rejection;
 use janua_state::identity::tenants::Logo;
 
 use super::TenantConfiguration;
+use crate::pictures::metadata;
 
 /// Maximum size of a logo in bytes.
 const MAX_BYTES: usize = 128 * 1024;
 
 impl TenantConfiguration<'_> {
-    /// Reads the logo of a colour scheme. Returns its media type and its content.
+    /// Reads the logo of a colour scheme. Returns its media type, and its content without metadata.
+    ///
+    /// Decision: the stored file keeps its metadata, so that a configuration document exports the file that it has set.
     pub async fn logo(self, scheme: &str) -> Result<(&'static str, Vec<u8>), RequestError> {
         let records = self.tenant.read().await?;
         let Logo(image) = self.tenant.view(&records).get(scheme)?.ok_or(Rejection::NotFound)?;
+        let image = metadata::remove(image).ok_or(Rejection::NotFound)?;
         Ok((image_media_type(&image).ok_or(Rejection::NotFound)?, image))
     }
 }
@@ -26,8 +30,8 @@ pub fn parse_logo(field: &str, image: Vec<u8>) -> Result<Logo, RequestError> {
     if image.len() > MAX_BYTES {
         return Err(RequestError::field(field, "must have at most 128 KiB"));
     }
-    if image_media_type(&image).is_none() {
-        return Err(RequestError::field(field, "must be a PNG, JPEG or WebP file"));
+    if metadata::remove(image.clone()).is_none() {
+        return Err(RequestError::field(field, "must be an undamaged PNG, JPEG or WebP file"));
     }
     Ok(Logo(image))
 }

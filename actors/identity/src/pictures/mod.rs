@@ -1,7 +1,9 @@
 //! Uploaded pictures: the avatars of users, and the logos of organizations.
 //!
-//! Decision: Janua reads only the header of an image, and serves the file unchanged. A decoder would be a large target
+//! Decision: Janua removes the metadata of an image, but does not decode its pixels. A decoder would be a large target
 //! for every user who can register. The hosted pages shrink a photo in the browser instead.
+
+pub(crate) mod metadata;
 
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
@@ -72,6 +74,8 @@ impl<'a> Pictures<'a> {
     pub async fn get(self, id: PictureId) -> Result<(&'static str, Vec<u8>), RequestError> {
         let records = self.tenant.read().await?;
         let image = self.tenant.view(&records).picture(id)?.ok_or(Rejection::NotFound)?;
+        // Earlier versions have stored the file as it was uploaded.
+        let image = metadata::remove(image).ok_or(Rejection::NotFound)?;
         Ok((image_media_type(&image).ok_or(Rejection::NotFound)?, image))
     }
 
@@ -102,8 +106,10 @@ impl<'a> Pictures<'a> {
         if image.len() > MAX_BYTES {
             return Err(invalid("must have at most 32 KiB"));
         }
+        let unreadable = || invalid("must be an undamaged PNG, JPEG or WebP file");
+        let image = metadata::remove(image).ok_or_else(unreadable)?;
         let size = has_plain_header(&image).then(|| imagesize::blob_size(&image).ok()).flatten();
-        let size = size.ok_or_else(|| invalid("must be a PNG, JPEG or WebP file"))?;
+        let size = size.ok_or_else(unreadable)?;
         if ![size.width, size.height].iter().all(|side| (1..=MAX_SIDE).contains(side)) {
             return Err(invalid("must have 1 to 1,024 pixels a side"));
         }
