@@ -19,8 +19,6 @@ use parking_lot::Mutex;
 use tokio::sync::SetOnce;
 use tokio::time::Instant;
 
-pub use self::order::longest_idle_first;
-
 /// Memory of a request in progress, apart from its head and its body.
 pub const REQUEST_BYTES: usize = 32 * 1024;
 
@@ -111,7 +109,7 @@ impl MemoryPool {
     }
 
     /// Displaces holders until the others fit. It frees an eighth of the pool, so that few requests pay for a search.
-    fn make_room(&self, growing: &Place) {
+    fn make_room(&self) {
         let _alone = self.making_room.lock();
         if !self.keeps_more_than(self.limit) {
             return;
@@ -119,15 +117,10 @@ impl MemoryPool {
         // Collected before any is dropped, because the drop of a place locks the map.
         let places: Vec<_> = self.places.iter().filter_map(|place| place.upgrade()).collect();
         let needs_room = |_: &&Place| self.keeps_more_than(self.limit - self.limit / 8);
-        // A connection that grows is receiving its next request.
-        let others = places.iter().map(Arc::as_ref).filter(|place| place.id != growing.id);
-        let idle = longest_idle_first(others.map(|place| ((), place))).map(|((), place)| place);
-        idle.take_while(needs_room).for_each(Place::displace);
-        if !self.keeps_more_than(self.limit) {
-            return;
-        }
-        for place in order::largest_network_first(&places).take_while(needs_room) {
-            metrics::counter!("janua_pool_rejected_total", "pool" => "memory").increment(1);
+        for place in order::heaviest_network_first(&places).take_while(needs_room) {
+            if place.idle_time(Instant::now()).is_none() {
+                metrics::counter!("janua_pool_rejected_total", "pool" => "memory").increment(1);
+            }
             place.displace();
         }
     }
@@ -156,6 +149,13 @@ impl Place {
     /// Returns a number that no other place has. An older place has a lower one.
     pub fn id(&self) -> u64 {
         self.id
+    }
+
+    /// Returns the time for which the holder has been an idle connection, if it is one.
+    pub fn idle_time(&self, now: Instant) -> Option<Duration> {
+        let usage = *self.usage.lock();
+        let is_unused = usage.charges == 0 && !matches!(self.holder, Holder::Request(_));
+        Some(now - usage.since).filter(|time| is_unused && *time >= MIN_IDLE)
     }
 
     /// Tells the owner to end its work.
@@ -199,7 +199,7 @@ impl Place {
         let has_grown = usage.bytes() > before;
         drop(usage);
         if has_grown && self.pool.keeps_more_than(self.pool.limit) {
-            self.pool.make_room(self);
+            self.pool.make_room();
         }
     }
 }

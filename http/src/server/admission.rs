@@ -3,6 +3,7 @@
 //! Decision: a new connection replaces the one that has been idle longest. Browsers keep their connections open, and
 //! would otherwise lock out all further clients, and the health checks too.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -10,10 +11,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use ipnet::IpNet;
 use parking_lot::Mutex;
+use tokio::time::Instant;
 
 use super::buffers::CONNECTION_BYTES;
 use crate::limits::key::Network;
-use crate::memory::{Holder, MemoryPool, Place, longest_idle_first};
+use crate::memory::{Holder, MemoryPool, Place};
 use crate::settings::Settings;
 
 /// Maximum number of connections that event streams leave to other requests. They leave at most a tenth.
@@ -101,13 +103,18 @@ impl Admission {
 
     /// Closes the connections that have been idle longest, in one network or in all. Returns their number.
     fn close_idle(&self, open: &mut ByNetwork, only: Option<Network>, max: usize) -> usize {
-        let networks = open.iter().filter(|(network, _)| only.is_none_or(|only| only == **network));
-        let places = networks
-            .flat_map(|(network, places)| places.values().map(|place| (*network, place.as_ref())));
-        let idle: Vec<_> =
-            longest_idle_first(places).take(max).map(|(network, it)| (network, it.id())).collect();
-        for (network, id) in &idle {
-            self.close(open, *network, *id);
+        let now = Instant::now();
+        let mut idle = Vec::new();
+        for (&network, places) in open.iter().filter(|(it, _)| only.is_none_or(|only| only == **it))
+        {
+            for (&id, place) in places {
+                idle.extend(place.idle_time(now).map(|time| (Reverse(time), network, id)));
+            }
+        }
+        idle.sort_unstable();
+        idle.truncate(max);
+        for &(_, network, id) in &idle {
+            self.close(open, network, id);
         }
         idle.len()
     }
