@@ -4,7 +4,7 @@
 //! Decision: a full pool displaces others, instead of refusing the newcomer. An unfinished request costs its sender
 //! almost nothing, so whoever came first could otherwise keep the pool full.
 //!
-//! Invariant: the owner of a place ends its work as soon as the place is displaced. No connection reads while the pool is
+//! Invariant: the owner of a place ends its work as soon as the place is displaced. No new request is read while the pool is
 //! overdrawn, so a late owner would delay all clients.
 
 mod order;
@@ -16,7 +16,7 @@ use std::time::Duration;
 use dashmap::DashMap;
 use janua_base::network::Network;
 use parking_lot::Mutex;
-use tokio::sync::SetOnce;
+use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
 
 /// Memory of a request in progress, apart from its head and its body.
@@ -46,6 +46,9 @@ pub struct MemoryPool {
     next_id: AtomicU64,
     places: DashMap<u64, Weak<Place>>,
     making_room: Mutex<()>,
+    /// The queue of those that wait for room. Only its first waits for `freed`.
+    turns: tokio::sync::Mutex<()>,
+    freed: Notify,
 }
 
 /// The bytes of one holder, which return to the pool on drop.
@@ -85,6 +88,8 @@ impl MemoryPool {
             next_id: AtomicU64::new(0),
             places: DashMap::new(),
             making_room: Mutex::new(()),
+            turns: tokio::sync::Mutex::new(()),
+            freed: Notify::new(),
         })
     }
 
@@ -102,6 +107,14 @@ impl MemoryPool {
     /// True until displaced holders have freed enough memory.
     pub fn is_overdrawn(&self) -> bool {
         self.used.load(Ordering::Relaxed) > self.limit
+    }
+
+    /// Waits until the pool is not overdrawn. Callers continue in the order of their arrival.
+    pub async fn wait_for_room(&self) {
+        let _turn = self.turns.lock().await;
+        while self.is_overdrawn() {
+            self.freed.notified().await;
+        }
     }
 
     fn keeps_more_than(&self, bytes: usize) -> bool {
@@ -191,7 +204,10 @@ impl Place {
         change(&mut usage);
         // The addition wraps too, which subtracts.
         let difference = usage.bytes().wrapping_sub(before);
-        self.pool.used.fetch_add(difference, Ordering::Relaxed);
+        let used = self.pool.used.fetch_add(difference, Ordering::Relaxed);
+        if used > self.pool.limit && used.wrapping_add(difference) <= self.pool.limit {
+            self.pool.freed.notify_one();
+        }
         if self.is_displaced() {
             return;
         }

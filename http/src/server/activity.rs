@@ -3,6 +3,7 @@
 //! hyper has a timeout for request heads, but only for HTTP/1. It needs a timer for each request
 //! and does not start before the version is known. A check every few seconds covers all cases.
 
+use std::convert::Infallible;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
 use super::buffers;
@@ -38,6 +39,8 @@ pub struct Activity {
     /// Bytes received since the connection last had nothing to do.
     burst: AtomicUsize,
     max_burst: AtomicUsize,
+    /// Signals a read that waits for memory.
+    paused: Notify,
 }
 
 /// Reason to close a connection.
@@ -71,6 +74,7 @@ impl Activity {
             max_head,
             burst: AtomicUsize::new(0),
             max_burst: AtomicUsize::new(0),
+            paused: Notify::new(),
         }
     }
 
@@ -110,6 +114,23 @@ impl Activity {
 
     fn now(&self) -> u64 {
         self.accepted.elapsed().as_millis() as u64
+    }
+
+    /// Wakes the task of the connection whenever a paused read may continue.
+    ///
+    /// Decision: the read itself does not wait in the queue. hyper may stop to poll it, and it would keep its turn.
+    pub async fn resume_reads(&self) -> Infallible {
+        loop {
+            self.paused.notified().await;
+            self.place.pool().wait_for_room().await;
+        }
+    }
+
+    /// True if the connection must read nothing now. The body of an HTTP/1 request already has its memory.
+    fn must_pause(&self) -> bool {
+        let reads_only_body =
+            self.in_flight.load(Ordering::Relaxed) > 0 && !self.is_http2.load(Ordering::Relaxed);
+        self.place.is_displaced() || (self.place.pool().is_overdrawn() && !reads_only_body)
     }
 
     fn estimate_buffers(&self) {
@@ -190,10 +211,8 @@ impl<S: AsyncRead + Unpin> AsyncRead for TrackedStream<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let place = &self.activity.place;
-        if place.is_displaced() || place.pool().is_overdrawn() {
-            // Yields to the tasks that are about to free their memory.
-            context.waker().wake_by_ref();
+        if self.activity.must_pause() {
+            self.activity.paused.notify_one();
             return Poll::Pending;
         }
         let before = buffer.filled().len();

@@ -155,6 +155,7 @@ where
     let mut phase = server.phase.clone();
     let mut checks = tokio::time::interval(check_interval(timeouts.head.min(timeouts.idle)));
     let mut displaced = pin!(activity.place().displaced());
+    let mut resuming = pin!(activity.resume_reads());
     let mut is_closing = false;
     loop {
         tokio::select! {
@@ -165,6 +166,8 @@ where
                 drop(connection.as_mut().now_or_never());
                 return None;
             }
+            // Before the connection, which then repeats its read.
+            never = &mut resuming => match never {},
             ended = connection.as_mut() => {
                 let error = ended.err()?;
                 let detached = Detached::take(&*error);
