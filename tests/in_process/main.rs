@@ -26,6 +26,7 @@ mod imports;
 mod large_integers;
 mod lists;
 mod logout;
+mod memory;
 mod pages;
 mod pictures;
 mod pipeline;

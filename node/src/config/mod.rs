@@ -28,6 +28,7 @@ use serde::Serialize;
 pub use self::check::{advice, member_advice, root_advice, warnings};
 use self::layers::Layers;
 use self::memory::CacheBytes;
+pub(crate) use self::memory::client_memory;
 pub use self::oauth::{MailOauth, OauthProvider};
 pub use self::problem::{Problem, Source};
 pub use self::values::{LogFormat, Number, Secret, Span, SpanOrZero, WebUrl};
@@ -82,7 +83,7 @@ sections! {
         redirect_listen: Option<SocketAddr>,
         admin_listen: Option<SocketAddr>,
         admin_url: Option<WebUrl>,
-        public_metrics: bool,
+        public_metrics: Option<bool>,
         metrics_listen: Option<SocketAddr>,
         trusted_proxies: Vec<IpNet>,
         tls_certificate: Option<PathBuf>,
@@ -90,7 +91,6 @@ sections! {
         max_body_bytes: Bytes,
         max_import_bytes: Bytes,
         max_header_bytes: Number<8192, 1_048_576>,
-        max_headers: Number<16, 1024>,
         max_connections: Number<1, 1_000_000>,
         max_connections_per_address: Number<1, 1_000_000>,
         max_streams: Number<1, 10_000>,
@@ -279,7 +279,8 @@ impl Config {
     /// True if `http.listen` hides `/metrics`, `/health/cluster` and the warnings of `/health/ready`.
     pub(crate) fn hides_metrics(&self) -> bool {
         let http = &self.http;
-        !http.public_metrics || http.metrics_listen.is_some()
+        let is_public = http.public_metrics.unwrap_or_else(|| http.public_url.is_loopback());
+        !is_public || http.metrics_listen.is_some()
     }
 
     /// Returns the default public URL with the port of the listener.

@@ -396,7 +396,6 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
             body: saturate(http.max_body_bytes),
             import: http.max_import_bytes.0,
             head: saturate(http.max_header_bytes),
-            headers: saturate(http.max_headers),
         },
         timeouts: Timeouts {
             head: http.header_timeout.0,
@@ -410,6 +409,8 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         check_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 4)
             .unwrap_or(usize::MAX)
             .min(saturate(config.storage.check_cache_bytes)),
+        client_memory_bytes: usize::try_from(config::client_memory(http.max_body_bytes.0))
+            .unwrap_or(usize::MAX),
         dev_server_token: None,
         production_rates: None,
         has_sample_figures: false,
