@@ -149,8 +149,8 @@ async fn an_old_directory_stays_untouched_until_its_whole_cluster_is_migrated() 
     let [first, second, third] = [0, 1, 2].map(|index| setups[index].data_dir());
     let missing = setups[0].directory.path().join("missing");
     for (directories, refusal) in [
-        (vec![&first], "these nodes are missing: 2, 3"),
-        (vec![&first, &third], "these nodes are missing: 2."),
+        (vec![&first], "these nodes are missing: node-2, node-3."),
+        (vec![&first, &third], "these nodes are missing: node-2."),
         (vec![&first, &second, &other_cluster.data_dir()], "are of different clusters"),
         (vec![&first, &second, &third, &missing], "is no data directory of Janua 0.3.0"),
     ] {

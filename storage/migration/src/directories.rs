@@ -14,7 +14,7 @@ use janua_engine::Options;
 use janua_engine::backup::archive::Position;
 use janua_engine::recovery::RecoveryTarget;
 use janua_engine::stopped_database::{AppliedReplica, StoppedDatabase};
-use janua_state::cluster::FOUNDER;
+use janua_state::cluster::{self, FOUNDER, NodeState};
 use janua_storage::membership::node_identity::NodeIdentity;
 use janua_storage::replication::StateMachine;
 
@@ -27,6 +27,9 @@ const PROGRESS_BYTES: u64 = 16 << 20;
 
 /// Receiver of lines about the progress.
 pub type Progress<'a> = &'a (dyn Fn(&str) + Sync);
+
+/// The replicas of one shard, by node.
+type Replicas = BTreeMap<u64, AppliedReplica>;
 
 /// A data directory of version 1 or 2.
 #[derive(Debug, Clone)]
@@ -83,8 +86,13 @@ pub async fn convert_cluster(
             .insert(directory.node, StoppedDatabase::open(&options, &copy, recode::<TreeMeta>)?);
     }
     // A refusal must not wait for the conversion of the earlier shards.
-    let shards = (0..first.shards).map(ShardId);
-    let replicas = shards.map(|shard| Ok((shard, select_replica(shard, &databases)?)));
+    let mut shards = Vec::new();
+    for shard in (0..first.shards).map(ShardId) {
+        let replicas = databases.iter().map(|(node, one)| Ok((*node, one.replica(shard)?)));
+        shards.push((shard, replicas.collect::<Result<Replicas, StorageError>>()?));
+    }
+    require_each_voter(&shards)?;
+    let replicas = shards.into_iter().map(|(id, replicas)| Ok((id, select_replica(id, replicas)?)));
     let replicas: Vec<_> = replicas.collect::<Result<_, MigrationError>>()?;
 
     let target = RecoveryTarget::begin(&first.options(target), StateMachine)?;
@@ -144,44 +152,64 @@ fn require_one_stopped_cluster(
             return refuse(format!("{path} is a second directory of node {}", directory.node));
         }
         if !StoppedDatabase::was_closed(&directory.path) {
-            return Err(needs_old_program(format!("the node of {path} was not stopped regularly")));
+            return Err(needs_old_program(format!(
+                "its node (data directory {path}) was not stopped regularly"
+            )));
         }
     }
     Ok(first)
 }
 
+/// Returns the node that has applied most, and its position.
+fn most_applied(replicas: &Replicas) -> Option<(Position, u64)> {
+    replicas.iter().filter_map(|(node, replica)| Some((replica.applied()?, *node))).max()
+}
+
+fn newest(replicas: &Replicas) -> Option<&AppliedReplica> {
+    replicas.get(&most_applied(replicas)?.1)
+}
+
+/// Refuses the directories if that of a voter is missing. The message names all absent members, because the given
+/// directories do not show the voters of every shard.
+fn require_each_voter(shards: &[(ShardId, Replicas)]) -> Result<(), MigrationError> {
+    let Some((_, of_cluster)) = shards.first() else { return Ok(()) };
+    let voters = shards.iter().filter_map(|(_, all)| newest(all)).flat_map(AppliedReplica::voters);
+    let is_absent = |node: &u64| !of_cluster.contains_key(node);
+    let mut absent: BTreeMap<_, _> =
+        voters.flatten().filter(is_absent).map(|node| (node, format!("number {node}"))).collect();
+    if absent.is_empty() {
+        return Ok(());
+    }
+    if let Some(replica) = newest(of_cluster) {
+        let nodes = cluster::nodes(&replica.verified_records()?)?.into_iter();
+        let members = nodes.filter(|node| node.state != NodeState::Removed && is_absent(&node.id));
+        absent.extend(members.map(|node| (node.id, node.name)));
+    }
+    Err(MigrationError::Directories(format!(
+        "this data is from a cluster of Janua 0.3.0 or 0.2.0, and the directories of these nodes are missing: {}. \
+         Stop all nodes, and run `janua migrate DIR…` with the directory of each. If you have already migrated a copy \
+         of a directory, move the original aside, and start its node with an empty one: {OLDER_DATA_HELP}",
+        Vec::from_iter(BTreeSet::from_iter(absent.into_values())).join(", ")
+    )))
+}
+
 /// Returns the replica that has applied most.
 fn select_replica(
     shard: ShardId,
-    databases: &BTreeMap<u64, StoppedDatabase>,
+    mut replicas: Replicas,
 ) -> Result<AppliedReplica, MigrationError> {
-    let mut replicas = BTreeMap::new();
-    for (node, database) in databases {
-        replicas.insert(*node, database.replica(shard)?);
-    }
     if replicas.values().any(|replica| replica.is_disputed) {
         let problem =
             format!("the replicas of shard {shard} differ, and need `janua cluster repair`");
         return Err(needs_old_program(problem));
     }
-    let positions = replicas.iter().filter_map(|(node, replica)| Some((replica.applied()?, *node)));
     let missing = || {
         needs_old_program(format!(
             "no database has shard {shard}; if its cluster has further nodes, add their directories to `janua migrate`"
         ))
     };
-    let (applied, node) = positions.max().ok_or_else(missing)?;
+    let (applied, node) = most_applied(&replicas).ok_or_else(missing)?;
     let voters = replicas.get(&node).ok_or_else(missing)?.voters();
-    let absent = voters.iter().flatten().filter(|voter| !replicas.contains_key(voter));
-    let absent = Vec::from_iter(BTreeSet::from_iter(absent).into_iter().map(u64::to_string));
-    if !absent.is_empty() {
-        return Err(MigrationError::Directories(format!(
-            "this data is from a cluster of Janua 0.3.0 or 0.2.0, and the directories of these nodes are missing: {}. \
-             Stop all nodes, and run `janua migrate DIR…` with the directory of each. If you have done that with \
-             copies, start this node with an empty directory: {OLDER_DATA_HELP}",
-            absent.join(", ")
-        )));
-    }
     if may_be_committed_after(applied, &voters, &replicas)? {
         let problem = format!("the log of shard {shard} has entries that no database has applied");
         return Err(needs_old_program(problem));
@@ -194,7 +222,7 @@ fn select_replica(
 fn may_be_committed_after(
     applied: Position,
     voters: &[BTreeSet<u64>],
-    replicas: &BTreeMap<u64, AppliedReplica>,
+    replicas: &Replicas,
 ) -> Result<bool, StorageError> {
     let mut holders = BTreeMap::<Position, BTreeSet<u64>>::new();
     for (node, replica) in replicas {

@@ -22,6 +22,9 @@ pub fn explain(failure: Failure, steps: &[(&str, Vec<String>)], end: &str) -> Fa
     for (purpose, commands) in steps {
         text += &format!("\n{purpose}\n\n  {}\n", commands.join("\n  "));
     }
+    if text.contains("=SECRET") {
+        text += "\nPut your own values in place of SECRET.";
+    }
     Failure::Operation(format!("{text}\n{end}"))
 }
 

@@ -72,7 +72,8 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     let config = command.settings.load()?;
     restore_or_check(command, &config).map_err(|failure| {
         let steps = [("Run the same command with it:", vec![old_program::same_command(&config)])];
-        let end = "Then start this program on the restored directory, which it migrates.";
+        let end =
+            "After a restore, start this program on the restored directory, which it migrates.";
         old_program::explain(failure, &steps, end)
     })
 }

@@ -80,7 +80,8 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
     let served = executor.block_on(serve(builder, &config, ports, output, dev_server));
     executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);
     served.map_err(|failure| {
-        let steps = [("Start the node with it:", vec![old_program::same_command(&config)])];
+        let purpose = "Start the node with it, together with any other nodes of its cluster:";
+        let steps = [(purpose, vec![old_program::same_command(&config)])];
         let end = "Wait until it is ready, stop it with Ctrl-C, and repeat this command.";
         old_program::explain(failure, &steps, end)
     })
