@@ -2043,8 +2043,9 @@ class TenantFailure(Model):
     """The organization to which it belongs; `null` for the tenant itself."""
     type: str
     """
-    Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook` or `webhook`. The problems of
-    the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
+    Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, or
+    `application` for one without an access rule.
+    The problems of the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
     """
 
 

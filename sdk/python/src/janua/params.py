@@ -2400,8 +2400,6 @@ class UserLine(TypedDict):
     All protections that the user has in the former system, and may lack in Janua. Each suspends the user until you
     reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
     """
-    suspend_once: NotRequired[bool | None]
-    """Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`."""
     suspended: NotRequired[bool | None]
     """True if the former system has banned the user. No import lifts a suspension."""
     totp_secret: NotRequired[str | None]
@@ -2971,6 +2969,7 @@ class ImportQuery(TypedDict):
     """
     Lets each line replace what it states of an existing user, organization, role or permission. An account that has
     signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+    With it, a line that fails suspends its account.
     """
     report: NotRequired[bool]
     """Adds `results`, with one entry for each line. The body then has at most 10,000 lines."""
@@ -3354,8 +3353,6 @@ class ImportLine(TypedDict):
     All protections that the user has in the former system, and may lack in Janua. Each suspends the user until you
     reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
     """
-    suspend_once: NotRequired[bool | None]
-    """Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`."""
     suspended: NotRequired[bool | None]
     """True if the former system has banned the user. No import lifts a suspension."""
     totp_secret: NotRequired[str | None]

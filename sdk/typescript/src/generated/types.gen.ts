@@ -1023,7 +1023,7 @@ export type ClaimsPreview = {
 export type ClientAccess = {
     /**
      * Groups, users and organizations that may sign in; `null` admits every user. Empty lists
-     * admit nobody.
+     * admit nobody. A new client with `forwardAuth` or `saml` needs this field.
      */
     allow?: {
         /**
@@ -1135,13 +1135,13 @@ export type ClientMfa = 'optional' | 'required' | 'passkey';
  */
 export type ClientRequest = {
     /**
-     * Rule for the users who may sign in; by default all. Absent fields stay, and `null` restores
-     * the defaults.
+     * Rule for the users who may sign in; by default all, but `forwardAuth` and `saml` need `allow`.
+     * Absent fields stay, and `null` restores the defaults.
      */
     access?: {
         /**
          * Groups, users and organizations that may sign in; `null` admits every user. Empty lists
-         * admit nobody.
+         * admit nobody. A new client with `forwardAuth` or `saml` needs this field.
          */
         allow?: {
             /**
@@ -5922,10 +5922,6 @@ export type ImportLine = {
      * reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
      */
     suspendFor?: Array<string> | null;
-    /**
-     * Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`.
-     */
-    suspendOnce?: boolean | null;
     /**
      * True if the former system has banned the user. No import lifts a suspension.
      */
@@ -10932,8 +10928,9 @@ export type TenantFailure = {
      */
     organizationId: string | null;
     /**
-     * Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook` or `webhook`. The problems of
-     * the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
+     * Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, or
+     * `application` for one without an access rule.
+     * The problems of the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
      */
     type: string;
 };
@@ -12388,10 +12385,6 @@ export type UserLine = {
      * reactivate them. `second_factor` does so only while the account has none. You can choose any other name.
      */
     suspendFor?: Array<string> | null;
-    /**
-     * Only in exports of Janua 0.3.0: with `enroll_mfa`, `suspended` then means `suspendFor: ["second_factor"]`.
-     */
-    suspendOnce?: boolean | null;
     /**
      * True if the former system has banned the user. No import lifts a suspension.
      */
@@ -19932,6 +19925,7 @@ export type PostTenantImportData = {
         /**
          * Lets each line replace what it states of an existing user, organization, role or permission. An account that has
          * signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+         * With it, a line that fails suspends its account.
          */
         overwrite?: boolean;
         /**
@@ -20697,6 +20691,7 @@ export type PostUsersImportData = {
         /**
          * Lets each line replace what it states of an existing user, organization, role or permission. An account that has
          * signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+         * With it, a line that fails suspends its account.
          */
         overwrite?: boolean;
         /**

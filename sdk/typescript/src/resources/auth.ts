@@ -179,7 +179,7 @@ export class Auth extends Resource {
    * Sends a link to reset the password.
    *
    * `POST /auth/password/forgot` needs no key where there is a default tenant.
-   * @throws JanuaError with `login_method_disabled`, `challenge_required` or a common code.
+   * @throws JanuaError with `login_method_disabled`, `mail_not_configured`, `challenge_required` or a common code.
    */
   forgotPassword(account: Body<'POST /auth/password/forgot'>, options?: CallOptions) {
     return this.request('POST /auth/password/forgot', { body: account }, options);
@@ -200,7 +200,7 @@ export class Auth extends Resource {
    * Sends a link to verify an email address.
    *
    * `POST /auth/verify-email/send` needs no key where there is a default tenant.
-   * @throws JanuaError with `challenge_required` or a common code.
+   * @throws JanuaError with `mail_not_configured`, `challenge_required` or a common code.
    */
   sendVerificationEmail(account: Body<'POST /auth/verify-email/send'>, options?: CallOptions) {
     return this.request('POST /auth/verify-email/send', { body: account }, options);
@@ -239,7 +239,7 @@ export class MagicLinks extends Resource {
    * Sends a magic link, if the address may receive one.
    *
    * `POST /auth/magic-link/send` needs no key where there is a default tenant.
-   * @throws JanuaError with `login_method_disabled`, `challenge_required` or a common code.
+   * @throws JanuaError with `login_method_disabled`, `mail_not_configured`, `challenge_required` or a common code.
    */
   send(link: Body<'POST /auth/magic-link/send'>, options?: CallOptions) {
     return this.request('POST /auth/magic-link/send', { body: link }, options);
@@ -268,7 +268,7 @@ export class EmailCodes extends Resource {
    * Sends a code, and returns its `challenge`.
    *
    * `POST /auth/email-code/send` needs no key where there is a default tenant.
-   * @throws JanuaError with `login_method_disabled`, `challenge_required` or a common code.
+   * @throws JanuaError with `login_method_disabled`, `mail_not_configured`, `challenge_required` or a common code.
    */
   send(address: Body<'POST /auth/email-code/send'>, options?: CallOptions) {
     return this.request('POST /auth/email-code/send', { body: address }, options);

@@ -35,8 +35,8 @@ export class CurrentUser extends Resource {
    *
    * `PUT /users/me` needs the access token of a session.
    * @throws JanuaError with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-   * `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
-   * `account_locked`, `hook_failed` or a common code.
+   * `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `mail_not_configured`,
+   * `member_provisioned`, `account_locked`, `hook_failed` or a common code.
    */
   update(changes: Body<'PUT /users/me'>, options?: CallOptions) {
     return this.request('PUT /users/me', { body: changes }, options);
@@ -109,7 +109,7 @@ export class CurrentUser extends Resource {
    * Sends a verification mail to the current user.
    *
    * `POST /users/me/verify-email/send` needs the access token of a session.
-   * @throws JanuaError with `insufficient_permissions` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `mail_not_configured` or a common code.
    */
   sendVerificationEmail(options?: CallOptions) {
     return this.request('POST /users/me/verify-email/send', {}, options);

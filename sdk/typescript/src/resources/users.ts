@@ -34,8 +34,8 @@ export class Users extends Resource {
    * Creates a user.
    *
    * `POST /users` needs the permission `users:write`.
-   * @throws JanuaError with `insufficient_permissions`, `email_already_exists`, `identifier_taken`, `username_taken`,
-   * `password_breached`, `weak_password` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `email_already_exists`, `identifier_taken`,
+   * `mail_not_configured`, `username_taken`, `password_breached`, `weak_password` or a common code.
    */
   create(user: Body<'POST /users'>, options?: CallOptions) {
     return this.request('POST /users', { body: user }, options);
@@ -310,7 +310,7 @@ export class Users extends Resource {
    *
    * `POST /users/{userId}/mails` needs the permission `users:support`.
    * @throws JanuaError with `insufficient_permissions`, `login_method_disabled`, `managed_by_directory`,
-   * `resource_not_found` or a common code.
+   * `resource_not_found`, `mail_not_configured` or a common code.
    */
   sendMail(userId: string, mail: Body<'POST /users/{userId}/mails'>, options?: CallOptions) {
     return this.request('POST /users/{userId}/mails', { path: [userId], body: mail }, options);
@@ -320,7 +320,8 @@ export class Users extends Resource {
    * Sends a welcome mail, whose link sets a password within seven days.
    *
    * `POST /users/{userId}/welcome` needs the permission `users:write`.
-   * @throws JanuaError with `insufficient_permissions`, `managed_by_directory`, `resource_not_found` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `managed_by_directory`, `resource_not_found`,
+   * `mail_not_configured` or a common code.
    */
   sendWelcome(userId: string, options?: CallOptions) {
     return this.request('POST /users/{userId}/welcome', { path: [userId] }, options);

@@ -120,7 +120,7 @@ class AsyncAuth(AsyncResource):
         """Send a mail with a link to reset the password, if the account exists.
 
         `POST /auth/password/forgot` needs no key where there is a default tenant.
-        Raises `APIError` with `login_method_disabled`, `challenge_required` or a common code.
+        Raises `APIError` with `login_method_disabled`, `mail_not_configured`, `challenge_required` or a common code.
         """
         await self._run("POST", "/auth/password/forgot", encode(params.ForgotPasswordRequest, fields))
 
@@ -148,7 +148,7 @@ class AsyncAuth(AsyncResource):
         """Send a verification mail to an unverified address, without a login.
 
         `POST /auth/verify-email/send` needs no key where there is a default tenant.
-        Raises `APIError` with `challenge_required` or a common code.
+        Raises `APIError` with `mail_not_configured`, `challenge_required` or a common code.
         """
         await self._run("POST", "/auth/verify-email/send", encode(params.SendVerificationRequest, fields))
 
@@ -174,7 +174,7 @@ class AsyncMagicLinks(AsyncResource):
         """Send a magic link, if the address may receive one.
 
         `POST /auth/magic-link/send` needs no key where there is a default tenant.
-        Raises `APIError` with `login_method_disabled`, `challenge_required` or a common code.
+        Raises `APIError` with `login_method_disabled`, `mail_not_configured`, `challenge_required` or a common code.
         """
         return await self._call(
             models.SentLink, "POST", "/auth/magic-link/send", encode(params.SendLinkRequest, fields)
@@ -203,7 +203,7 @@ class AsyncEmailCodes(AsyncResource):
         """Send a code, if the address may receive one.
 
         `POST /auth/email-code/send` needs no key where there is a default tenant.
-        Raises `APIError` with `login_method_disabled`, `challenge_required` or a common code.
+        Raises `APIError` with `login_method_disabled`, `mail_not_configured`, `challenge_required` or a common code.
         """
         body = encode(params.SendEmailCodeRequest, fields)
         return await self._call(models.SentEmailCode, "POST", "/auth/email-code/send", body)

@@ -33,8 +33,8 @@ class AsyncUsers(AsyncResource):
         """Create a user.
 
         `POST /users` needs the permission `users:write`.
-        Raises `APIError` with `insufficient_permissions`, `email_already_exists`, `identifier_taken`, `username_taken`,
-        `password_breached`, `weak_password` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `email_already_exists`, `identifier_taken`,
+        `mail_not_configured`, `username_taken`, `password_breached`, `weak_password` or a common code.
         """
         return await self._call(models.ManagedUser, "POST", "/users", encode(params.CreateUserRequest, fields))
 
@@ -266,7 +266,7 @@ class AsyncUsers(AsyncResource):
 
         `POST /users/{userId}/mails` needs the permission `users:support`.
         Raises `APIError` with `insufficient_permissions`, `login_method_disabled`, `managed_by_directory`,
-        `resource_not_found` or a common code.
+        `resource_not_found`, `mail_not_configured` or a common code.
         """
         await self._run("POST", f"/users/{segment(user_id)}/mails", encode(params.SendMailRequest, fields))
 
@@ -274,8 +274,8 @@ class AsyncUsers(AsyncResource):
         """Send a welcome mail, whose link sets a password within seven days.
 
         `POST /users/{userId}/welcome` needs the permission `users:write`.
-        Raises `APIError` with `insufficient_permissions`, `managed_by_directory`, `resource_not_found` or a common
-        code.
+        Raises `APIError` with `insufficient_permissions`, `managed_by_directory`, `resource_not_found`,
+        `mail_not_configured` or a common code.
         """
         await self._run("POST", f"/users/{segment(user_id)}/welcome")
 

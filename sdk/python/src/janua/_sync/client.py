@@ -174,16 +174,25 @@ class JanuaClient:
 
     @must_be_awaited
     def verify_access_token(
-        self, token: str, *, audience: str | None = None, client_id: str | None = None, allow_restricted: bool = False
+        self,
+        token: str,
+        *,
+        audience: str | None = None,
+        client_id: str | None = None,
+        allow_any_client: bool = False,
+        allow_restricted: bool = False,
     ) -> AccessToken:
         """Verifies an access token of the client's tenant with cached keys, without a request.
 
         A token stays valid until it expires, even if its session was revoked. `users.me.get` detects revoked sessions.
-        `client_id` accepts only tokens of that application. A user whom its access rule denies can still obtain others.
+        Pass the `client_id` of your application, because a user whom its access rule denies can obtain other tokens.
+        `allow_any_client` accepts those too, such as that of `auth.login`. Without either, it raises `ValueError`.
         With `allow_restricted`, serve a `restricted` token only data of its organization, and nothing personal.
 
         It needs no scope. Raises `InvalidTokenError`, or another `JanuaError` if the keys cannot be loaded.
         """
+        if client_id is None and allow_any_client is not True:
+            raise ValueError("pass the client_id of your application, or allow_any_client=True")
         if not allow_restricted:
             reject_restricted(token)
         reject_other_client(token, client_id)
@@ -272,7 +281,7 @@ class JanuaClient:
         """Returns the claims of the user, if there is one. The option `token` may come from anybody."""
         token = self.access_token()
         if token and self._transport.session is None:
-            self.verify_access_token(token, allow_restricted=True)
+            self.verify_access_token(token, allow_any_client=True, allow_restricted=True)
         return claims_of(token or "")
 
     def _load_permissions(

@@ -45,8 +45,8 @@ class CurrentUser(Resource):
 
         `PUT /users/me` needs the access token of a session.
         Raises `APIError` with `invalid_credentials`, `denied_by_hook`, `email_domain_not_allowed`,
-        `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `member_provisioned`,
-        `account_locked`, `hook_failed` or a common code.
+        `insufficient_permissions`, `mfa_required`, `password_expired`, `sso_required`, `mail_not_configured`,
+        `member_provisioned`, `account_locked`, `hook_failed` or a common code.
         """
         return self._call(models.UpdatedProfile, "PUT", "/users/me", encode(params.UpdateRequest, fields))
 
@@ -112,7 +112,7 @@ class CurrentUser(Resource):
         """Send a verification mail to the current user.
 
         `POST /users/me/verify-email/send` needs the access token of a session.
-        Raises `APIError` with `insufficient_permissions` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `mail_not_configured` or a common code.
         """
         self._run("POST", "/users/me/verify-email/send")
 
