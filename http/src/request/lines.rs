@@ -57,7 +57,7 @@ impl ChunkSender {
     }
 }
 
-/// Maximum length of a line in bytes. The content of a longer line is skipped.
+/// Maximum length of a line in bytes. The rest of a longer line is skipped.
 pub const MAX_LINE_BYTES: usize = 64 * 1024;
 
 /// A body with one `T` on each line.
@@ -65,7 +65,8 @@ pub struct Lines<T> {
     chunks: Chunks,
     buffer: BytesMut,
     number: u64,
-    overlong: bool,
+    /// The beginning of the present line, if that is too long.
+    beginning: Option<Bytes>,
     of: PhantomData<fn() -> T>,
 }
 
@@ -82,7 +83,7 @@ impl Line {
         self.number
     }
 
-    /// Returns the content, which is incomplete if the line is too long.
+    /// Returns the content, or its beginning if the line is too long.
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
     }
@@ -105,7 +106,7 @@ impl Line {
 impl<T> Lines<T> {
     fn new(chunks: Chunks) -> Self {
         let buffer = BytesMut::new();
-        Self { chunks, buffer, number: 0, overlong: false, of: PhantomData }
+        Self { chunks, buffer, number: 0, beginning: None, of: PhantomData }
     }
 
     /// Returns the next line, or `None` at the end of the body.
@@ -118,13 +119,13 @@ impl<T> Lines<T> {
                 return Ok(Some(self.line(line)));
             }
             if self.buffer.len() > MAX_LINE_BYTES {
-                self.overlong = true;
-                self.buffer.clear();
+                let skipped = self.buffer.split().freeze();
+                self.beginning.get_or_insert(skipped);
             }
             searched = self.buffer.len();
             match self.chunks.next().await {
                 Some(chunk) => self.buffer.extend_from_slice(&chunk?),
-                None if self.buffer.is_empty() && !self.overlong => return Ok(None),
+                None if self.buffer.is_empty() && self.beginning.is_none() => return Ok(None),
                 None => {
                     let line = self.buffer.split().freeze();
                     return Ok(Some(self.line(line)));
@@ -135,7 +136,9 @@ impl<T> Lines<T> {
 
     fn line(&mut self, bytes: Bytes) -> Line {
         self.number += 1;
-        let overlong = std::mem::take(&mut self.overlong) || bytes.len() > MAX_LINE_BYTES;
+        let mut bytes = self.beginning.take().unwrap_or(bytes);
+        let overlong = bytes.len() > MAX_LINE_BYTES;
+        bytes.truncate(MAX_LINE_BYTES);
         Line { number: self.number, bytes, overlong }
     }
 }

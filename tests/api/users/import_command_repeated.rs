@@ -137,9 +137,9 @@ async fn a_user_whom_the_command_rejects_is_still_suspended() {
         ]);
         let file = node.directory().join("realm.json");
         fs::write(&file, json!({ "realm": "shop", "users": users }).to_string()).unwrap();
-        let problems =
-            result(&import(&node, "keycloak", &file).and(OVERWRITE).run().await)["problems"]
-                .to_string();
+        let summary = result(&import(&node, "keycloak", &file).and(OVERWRITE).run().await);
+        assert_eq!(summary["suspended"], u8::from(!is_enabled));
+        let problems = summary["problems"].to_string();
         assert_eq!(problems.contains("is suspended"), !is_enabled, "{problems}");
         assert_eq!(user(&node, "bob").await["status"], status);
     }

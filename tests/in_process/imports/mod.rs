@@ -27,9 +27,13 @@ async fn import_with(server: &TestServer, query: &str, lines: &[Value]) -> Value
 
 async fn import_at(server: &TestServer, target: &str, lines: &[Value]) -> Value {
     let lines: Vec<_> = lines.iter().map(Value::to_string).collect();
+    import_text(server, target, &lines.join("\n")).await
+}
+
+async fn import_text(server: &TestServer, target: &str, text: &str) -> Value {
     let request = Request::post(target).header("x-api-key", server.secret.as_str());
     let request = request.header("content-type", "application/x-ndjson");
-    let answer = send(&server.app, request, &lines.join("\n")).await;
+    let answer = send(&server.app, request, text).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     answer.json()["data"].clone()
 }

@@ -4,7 +4,7 @@ use http::Request;
 use janua_tests::wait;
 use serde_json::{Value, json};
 
-use super::{HASH, import_with, log_in, user};
+use super::{HASH, import_text, import_with, log_in, user};
 use crate::test_server::TestServer;
 
 const OTHER_HASH: &str = "pbkdf2_sha256$1000$NaCl$Cvu+7RmZPIVusIaxgXR+IEFucuD3ftQOWPqJyGYG9do=";
@@ -236,6 +236,25 @@ async fn each_failed_line_suspends_its_account_if_the_import_overwrites() {
         bo.act("reactivate").await;
     }
     assert!(!bo.suspends(json!({ "email": "boris@example.com" })).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_value_that_stops_the_parser_evades_no_suspension() {
+    let bo = Move::of(json!({})).await;
+    let import = async |line: String| {
+        let summary = import_text(&bo.0, "/users/import?overwrite=true", &line).await;
+        assert_eq!(summary["failed"], 1);
+        bo.user().await["status"].take()
+    };
+    let nested = "[".repeat(130) + &"]".repeat(130);
+    let long = format!(r#""{}""#, "a".repeat(70_000));
+    for value in [r#""\ud800""#, "1e999", &nested, &long] {
+        assert_eq!(import(format!(r#"{{"id":1,"metadata":{{"n":{value}}}}}"#)).await, "suspended");
+        bo.act("reactivate").await;
+    }
+    assert_eq!(import(r#"{"firstName":"\ud800","id":1}"#.into()).await, "suspended");
+    bo.act("reactivate").await;
+    assert_eq!(import(r#"{"id":1"#.into()).await, "active", "the id may be 12");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -155,7 +155,7 @@ fn read_ids(mut fields: Fields) -> Option<ForeignUser> {
     convert_numeric_ids(&mut fields);
     let parse_part = |part| parse(&with_valid_email(part)).ok();
     fields.retain(|name, value| {
-        ["externalId", "formerId", "id"].contains(&name.as_str())
+        fields::IDS.contains(&name.as_str())
             && parse_part(Fields::from_iter([(name.clone(), value.clone())])).is_some()
     });
     let mut user = parse_part(fields)?;
@@ -175,7 +175,7 @@ fn take_user_type(fields: &mut Fields) -> bool {
 }
 
 fn convert_numeric_ids(user: &mut Fields) {
-    fields::convert_numeric_ids(user, &["id", "externalId", "formerId"]);
+    fields::convert_numeric_ids(user, &fields::IDS);
     let identities = user.get_mut("identities").and_then(Value::as_array_mut).into_iter().flatten();
     for identity in identities.filter_map(Value::as_object_mut) {
         fields::convert_numeric_ids(identity, &["subject"]);

@@ -168,9 +168,7 @@ async fn import_lines<T: LineFormat>(
             Ok(content) => (Some(content), Some(losses)),
             Err(error) => {
                 summary.add_failure(line.number(), &error);
-                // The strict parser may have refused a value that the user has chosen.
-                let content = line.content().ok().filter(|_| query.overwrite);
-                let fields = content.and_then(|content| serde_json::from_slice(content).ok());
+                let fields = query.overwrite.then(|| fields::readable(line.bytes()));
                 (fields.and_then(T::read_restrictions), None)
             }
         };

@@ -172,7 +172,7 @@ impl<'a> Batches<'a> {
             match subject {
                 Some(Subject::User(mut user)) if user.is_rejected() => {
                     if result?.suspended == Some(true) {
-                        user.line.suspended = true.into();
+                        self.summary.suspended += 1;
                         for problem in user.problems.iter_mut().filter(|it| !it.code.is_loss()) {
                             problem.message += "; the account from an earlier import is suspended";
                         }
@@ -204,9 +204,7 @@ impl<'a> Batches<'a> {
         if result.signed_in == Some(true) && (differs || outcome == Outcome::Updated) {
             self.summary.signed_in += 1;
         }
-        if !user.is_rejected() {
-            user.line.suspended = result.suspended.into();
-        }
+        self.summary.suspended += usize::from(result.suspended == Some(true));
         self.summary.add_user(user, result.id, outcome)
     }
 

@@ -19,6 +19,7 @@ const MAX_TEXT_LENGTH: usize = 500;
 
 const RELEASE_ADVICE: &str = "
 Users arrive suspended if the source has disabled them, or if they lose a protection such as their second factor.
+With --overwrite, a line that fails suspends its account too.
 After your last import, confirm the person's identity, and release the account with `janua users reactivate USER`.
 Every login method then works, also for a user who had only single sign-on.
 ";
@@ -58,7 +59,7 @@ pub struct Summary {
     passwords: usize,
     second_factors: usize,
     identities: usize,
-    suspended: usize,
+    pub suspended: usize,
     /// Number of lines that only `--overwrite` would apply.
     #[serde(skip_serializing_if = "is_zero")]
     differs: usize,
@@ -198,7 +199,6 @@ impl Summary {
             self.passwords += usize::from(line.password_hash.is_some());
             self.second_factors += usize::from(line.totp_secret.is_some());
             self.identities += line.identities.iter().flatten().count();
-            self.suspended += usize::from(line.suspended == true);
         }
         self.add_problems(&line.external_id, line.email.as_deref(), problems);
         self.count(
