@@ -158,6 +158,10 @@ async fn a_photo_loses_its_metadata_and_keeps_its_orientation() {
         ),
         (jpeg_with(9, &in_jpeg(PLACE), b""), jpeg(9)),
         (
+            jpeg_with(9, &jpeg_segment(0xe0, b"JFIF\0\x01\x02\0\0\x01\0\x01\x01\x01rgb"), b""),
+            jpeg(9),
+        ),
+        (
             [&png_with(9, 9, &png_chunks), PLACE].concat(),
             png_with(9, 9, &[png_chunk(b"eXIf", turned), pixels]),
         ),

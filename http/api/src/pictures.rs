@@ -52,7 +52,7 @@ pub fn capability() -> Capability {
 /// A picture of a user, or a logo of an organization.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct UploadPictureRequest {
-    /// A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua serves it unchanged.
+    /// A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua removes its metadata.
     #[garde(dive)]
     image: Image,
 }

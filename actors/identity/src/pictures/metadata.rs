@@ -64,7 +64,8 @@ fn exif_of_orientation(orientation: u8) -> Bytes {
 /// True for the tables and scans of a JPEG file, and for the segments that define its colours.
 fn is_needed_in_jpeg(marker: u8, contents: &[u8]) -> bool {
     match marker {
-        markers::APP0 => contents.starts_with(b"JFIF\0"),
+        // A longer one has a thumbnail, which may show the photo before it was cropped.
+        markers::APP0 => contents.starts_with(b"JFIF\0") && contents.len() == 14,
         markers::APP2 => contents.starts_with(b"ICC_PROFILE\0"),
         markers::APP14 => contents.starts_with(b"Adobe"),
         _ => (markers::SOF0..markers::APP0).contains(&marker),

@@ -2315,7 +2315,7 @@ class UploadPictureRequest(TypedDict):
     """A picture of a user, or a logo of an organization."""
 
     image: str
-    """A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua serves it unchanged."""
+    """A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua removes its metadata."""
 
 
 class UserLine(TypedDict):

@@ -12191,7 +12191,7 @@ export type UploadLogoRequest = {
  */
 export type UploadPictureRequest = {
     /**
-     * A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua serves it unchanged.
+     * A PNG, JPEG or WebP file of at most 32 KiB and 1,024 pixels a side, in Base64. Janua removes its metadata.
      */
     image: string;
 };
