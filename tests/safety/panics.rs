@@ -62,7 +62,7 @@ fn plant(message: &'static str, times: usize) {
 struct TestNode {
     node: Node,
     api: Api,
-    directory: TempDir,
+    _directory: TempDir,
 }
 
 impl TestNode {
@@ -82,7 +82,7 @@ impl TestNode {
         let router = Router::new().fallback_service(node.service::<ConnectInfo<SocketAddr>>());
         let service = router.into_make_service_with_connect_info::<SocketAddr>();
         tokio::spawn(axum::serve(listener, service).into_future());
-        Self { node, api, directory }
+        Self { node, api, _directory: directory }
     }
 
     fn operator_token(&self) -> &str {

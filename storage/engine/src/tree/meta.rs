@@ -80,6 +80,16 @@ pub fn read_meta(shard: ShardId, stored: IVec) -> Result<(Meta, Range<u64>), Sto
     Ok((Meta { last_applied, membership, digest: Digest(digest), bytes, saved_bytes }, journal))
 }
 
+/// Function that converts encoded metadata of another data version to the present form.
+pub type ConvertMeta = fn(&[u8]) -> Result<Vec<u8>, StorageError>;
+
+/// Converts stored metadata. Returns `None` if it is damaged.
+pub fn convert_meta(stored: IVec, convert: ConvertMeta) -> Option<IVec> {
+    let block = Block::open(META.into(), stored)?;
+    let (_, stored) = block::encode(&[(META, convert(block.get(META)?).ok()?)]);
+    Some(stored)
+}
+
 #[cfg(test)]
 mod tests {
     use janua_base::golden::{self, Format};
@@ -91,14 +101,4 @@ mod tests {
         let formats = [("meta", Format::of_value::<StoredMeta>())];
         golden::check("golden/tree.txt", &formats);
     }
-}
-
-/// Function that converts encoded metadata of another data version to the present form.
-pub type ConvertMeta = fn(&[u8]) -> Result<Vec<u8>, StorageError>;
-
-/// Converts stored metadata. Returns `None` if it is damaged.
-pub fn convert_meta(stored: IVec, convert: ConvertMeta) -> Option<IVec> {
-    let block = Block::open(META.into(), stored)?;
-    let (_, stored) = block::encode(&[(META, convert(block.get(META)?).ok()?)]);
-    Some(stored)
 }
