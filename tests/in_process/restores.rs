@@ -11,7 +11,7 @@ use janua_actors::runtime::{Options, Runtime};
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
-use janua_base::version::NEWEST;
+use janua_base::version::{NEWEST, OLDEST};
 use janua_engine::{Components, Shards};
 use janua_services::clock::SystemClock;
 use janua_state::cluster::moves::{Advance, CopiedRecord};
@@ -57,7 +57,7 @@ async fn a_restore_continues_after_a_failed_handover() {
         key: Tenant::decrypt_key(&key, &source.key).unwrap(),
         previous_audit_key: None,
         cluster: [0; 16],
-        data_version: NEWEST.into(),
+        data_version: OLDEST.into(),
         target: source.id.clone(),
         id: source.id.clone(),
         slug: source.slug.clone(),

@@ -3,6 +3,7 @@
 use std::fs;
 
 use janua_tests::{Node, wait};
+use reqwest::Method;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -41,6 +42,12 @@ async fn many_connections_leave_descriptors_for_the_log() {
     let targets = files.filter_map(|file| fs::read_link(file.ok()?.path()).ok());
     let sockets = targets.filter(|target| target.to_string_lossy().starts_with("socket:")).count();
     assert!(sockets < 88 + 16, "{sockets} sockets, with those of the node itself");
+    // Alice's connection has been idle longest, so her client needs a new one.
+    wait::until("her client is connected again", async || {
+        let response = node.api.request(Method::GET, "/health/live").send().await.ok()?;
+        response.error_for_status().ok()?.bytes().await.ok()
+    })
+    .await;
     alice.log_in().await.expect_active().await;
     drop(crowd);
     node.restart().await;

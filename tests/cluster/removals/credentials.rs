@@ -303,7 +303,7 @@ impl Holder {
         let offline = client.tokens(&mut browser, "openid offline_access").await;
         let in_organization = client.tokens(&mut browser, "openid organization").await;
         let code = client.code(&mut browser, &[("scope", "openid")]).await;
-        let site = json!({ "forwardAuth": { "origin": ORIGIN }, "access": { "allow": null } });
+        let site = json!({ "forwardAuth": { "origin": ORIGIN } });
         node.manage(Method::PATCH, &format!("/clients/{}", client.id), site).await.expect_ok(200);
         let cookie = ProxiedSite::of(node, &client.id).log_in(&mut browser).await;
         let device = client.post("device_authorization", &[("scope", "openid")]).await;

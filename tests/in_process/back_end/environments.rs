@@ -3,8 +3,11 @@
 use super::configuration::{DRY_RUN, PUT};
 use super::*;
 
-/// `RIFF0000WEBP` in Base64, and the same with three more bytes.
-const IMAGES: [&str; 2] = ["UklGRjAwMDBXRUJQ", "UklGRjAwMDBXRUJQeHh4"];
+/// Two WebP files of one pixel, in Base64.
+const IMAGES: [&str; 2] = [
+    "UklGRhoAAABXRUJQVlA4TA0AAAAvAAAAEAcQERGIiP4HAA==",
+    "UklGRiIAAABXRUJQVlA4IBYAAAAwAQCdASoBAAEADsD+JaQAA3AAAAAA",
+];
 
 const EXPORT: &str = "GET /tenant/configuration";
 
@@ -97,7 +100,7 @@ async fn a_document_has_no_other_file_and_deletes_no_other_permission() {
     for document in [
         with_logo("data:image/png;base64,PHN2Zy8+"),
         with_logo("data:image/svg+xml,<svg/>"),
-        with_logo(&(data_url(IMAGES[0]) + &"eHh4".repeat(44_000))),
+        with_logo(&(data_url(IMAGES[1]) + &"eHh4".repeat(44_000))),
         json!({ "deletedPermissions": ["users:read"] }),
         json!({ "deletedPermissions": ["projects:read"] }),
         json!({ "deletedPermissions": ["billing:*"] }),

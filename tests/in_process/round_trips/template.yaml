@@ -75,7 +75,7 @@ settings~:
   sms~: {webhookUrl: https://8.8.8.8/sms%, secret: *signing}
   branding~terms:
     logoUrl~: &url https://example.com/%
-    darkLogoUrl~: {oneOf: [*url, "data:image/webp;base64,UklGRjAwMDBXRUJQeHh%"]}
+    darkLogoUrl~: {oneOf: [*url, "data:image/webp;base64,UklGRiIAAABXRUJQVlA4IBYAAAAwAQCdASoBAAEADsD+JaQAA3AAAAA%"]}
     faviconUrl~: *url
     primaryColor~: "#2F5bd%"
     stylesheetUrl~: *url

@@ -227,8 +227,7 @@ impl RestoreTenant {
         }
         lines.extend(change.map(|change| change.report(&mut restored)));
         if let Some(report) = migration {
-            lines += &report.to_string();
-            restored["migration"] = json!(report);
+            print_error(report.to_string().trim_end());
         }
         if let Some(file) = saved {
             let undo = self.undo_command(&file, remote);
