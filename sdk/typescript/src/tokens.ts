@@ -98,7 +98,7 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
   assertExpected(expected);
   const { audience, issuer, clientId, allowAnyClient, allowRestricted } = expected;
   if (kind === 'session' && clientId == null && allowAnyClient !== true) {
-    throw new TypeError('Pass the clientId of your application, or allowAnyClient: true');
+    throw new TypeError('The option clientId or allowAnyClient is required');
   }
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
   const { kid, crit, typ } = parse<Record<string, unknown> | null>(header) ?? {};
@@ -123,8 +123,8 @@ export async function verifyToken<Claims extends AccessTokenClaims | OAuthTokenC
     throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
   }
   if (claims.restricted && !allowRestricted) throw restrictedSession();
-  const accepted = claims.restricted ? [audience, RESTRICTED_AUDIENCE + audience] : [audience];
-  const hasAudience = audience == null || [claims.aud].flat().some((one) => accepted.includes(one));
+  const isAccepted = (one: string) => one === audience || (claims.restricted && one === RESTRICTED_AUDIENCE + audience);
+  const hasAudience = audience == null || [claims.aud].flat().some(isAccepted);
   if (!hasAudience || (issuer ?? claims.iss) !== claims.iss) {
     throw invalid('The access token has another audience or issuer');
   }

@@ -29,7 +29,7 @@ test('every public method has a comment, and that of a request names its scope a
 /** Returns the declarations of the exported functions, and of the methods of all types to which an export leads. */
 async function publicMethods() {
   const { exports } = JSON.parse(await readFile('package.json', 'utf8'));
-  const entries = Object.values(exports).map((entry) => entry.import.types);
+  const entries = Object.values(exports).map((entry) => entry.types);
   const program = ts.createProgram(entries, { module: ts.ModuleKind.NodeNext, noLib: true, types: [] });
   const checker = program.getTypeChecker();
   const found = new Set();
