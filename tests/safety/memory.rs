@@ -61,6 +61,7 @@ async fn a_flood_of_unfinished_requests_leaves_a_node_below_300_mb() {
             let from = |number| Stranger { address: Ipv4Addr::new(127, 0, 1, number), target };
             let _held =
                 join_all((1..=ADDRESSES).map(|number| from(number).send_everything())).await;
+            // This is the load, and no wait for a result: the unfinished requests keep their memory meanwhile.
             tokio::time::sleep(HOLD).await;
             if is_done.get() {
                 return wave;

@@ -77,9 +77,9 @@ mod tests {
     async fn a_forgotten_connection_leaves_before_an_upload_and_a_waiting_one_after_it() {
         let pool = MemoryPool::new(10_000);
         let forgotten = pool.take(Holder::Connection(network(1)), 50);
-        tokio::time::sleep(Duration::from_secs(60)).await;
+        tokio::time::advance(Duration::from_secs(60)).await;
         let waiting = pool.take(Holder::Connection(network(2)), 50);
-        tokio::time::sleep(Duration::from_secs(3)).await;
+        tokio::time::advance(Duration::from_secs(3)).await;
         let upload = pool.take(Holder::Request(network(3)), 1000);
         let proxy = pool.take(Holder::Proxy, 0);
         let _requests: Vec<_> = (0..100).map(|_| proxy.charge(30)).collect();
