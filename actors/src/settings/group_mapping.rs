@@ -1,5 +1,8 @@
 //! The groups of a provider that stand for groups of the tenant.
 
+use std::collections::BTreeMap;
+
+use janua_services::upstream::{DeploymentProvider, Provider, TenantProvider};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, GroupId, Scope};
 use serde::{Deserialize, Serialize};
@@ -31,6 +34,26 @@ impl UpstreamProvider {
             .collect()
     }
 
+    /// The entries that no login applies, because the issuer stands for the directories of strangers too.
+    fn ignored_groups(
+        &self,
+        name: &str,
+        configured: Option<&DeploymentProvider>,
+    ) -> &[GroupMapping] {
+        let own = TenantProvider {
+            is_enabled: true,
+            client_id: self.client_id.clone(),
+            issuer: self.issuer.clone(),
+            ..TenantProvider::default()
+        };
+        let provider = Provider::find(name, configured, Some(&own));
+        if provider.is_none_or(|one| one.allows_group_mapping()) {
+            &[]
+        } else {
+            &self.group_mapping
+        }
+    }
+
     pub(super) fn check_groups(&self, name: &str) -> Result<(), RequestError> {
         let has_name = |entry: &GroupMapping| (1..=MAX_NAME_BYTES).contains(&entry.group.len());
         let (field, rule) = if self.groups_claim.len() > MAX_NAME_BYTES {
@@ -49,18 +72,33 @@ impl UpstreamProvider {
 }
 
 impl Settings {
-    /// Rejects a new entry that names no group of the tenant. A deleted group does not block other changes.
-    pub fn check_mapped_groups(&self, old: &Self, view: &View<'_>) -> Result<(), RequestError> {
+    /// Rejects a new entry that names no group of the tenant, or that no login would apply. A stored entry does not
+    /// block other changes. `configured` has the providers of the deployment.
+    pub fn check_mapped_groups(
+        &self,
+        old: &Self,
+        configured: &BTreeMap<String, DeploymentProvider>,
+        view: &View<'_>,
+    ) -> Result<(), RequestError> {
         for (name, provider) in &self.oauth {
-            let known =
-                old.oauth.get(name).map(UpstreamProvider::mapped_groups).unwrap_or_default();
+            let field = format!("settings.oauth.{name}.groupMapping");
+            let stored = old.oauth.get(name);
+            let configured = configured.get(name);
+            let ignored =
+                stored.map(|one| one.ignored_groups(name, configured)).unwrap_or_default();
+            if !provider.ignored_groups(name, configured).iter().all(|one| ignored.contains(one)) {
+                return Err(RequestError::field(
+                    &field,
+                    "needs the issuer of one directory: https://login.microsoftonline.com/DIRECTORY_ID/v2.0",
+                ));
+            }
+            let known = stored.map(UpstreamProvider::mapped_groups).unwrap_or_default();
             for entry in provider.mapped_groups() {
                 if !known.contains(&entry)
                     && view
                         .get::<Group>((Scope::Tenant, entry.1))?
                         .is_none_or(|group| group.source.is_managed())
                 {
-                    let field = format!("settings.oauth.{name}.groupMapping");
                     return Err(RequestError::field(
                         &field,
                         "must name groups of the tenant that are not from LDAP; see GET /groups",

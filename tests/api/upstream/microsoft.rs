@@ -2,6 +2,7 @@
 
 use janua_tests::issuer::{CLIENT, Issuer, SECRET, Signature};
 use janua_tests::{Browser, Node, Response};
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{PAGE, alice, body, changed, configure, start_login_with};
@@ -61,4 +62,25 @@ async fn an_address_is_verified_only_where_the_owner_of_its_domain_was_seen() {
     let answer = sign_in(&node, &issuer, (TENANT, TENANT), &seen).await.expect_ok(200);
     let session = janua_tests::Session::of(&node.api, answer.data());
     assert_eq!(session.me().await.data()["emailVerified"], true);
+}
+
+#[tokio::test]
+async fn a_group_mapping_needs_the_issuer_of_one_directory() {
+    let (node, _issuer) = scene().await;
+    let id = node.manage(Method::POST, "/groups", json!({ "name": "Admins" })).await.text_of("id");
+    let mapping = json!([{ "group": "Admin", "groupId": id }]);
+    let of_cluster = json!({ "enabled": true, "groupMapping": mapping });
+    let refused = node.try_configure(json!({ "oauth": { "microsoft": of_cluster } })).await;
+    let refused = refused.expect_error(400, "validation_error");
+    assert!(refused.text.contains("the issuer of one directory"), "{}", refused.text);
+
+    let with_directory = |directory: &str| {
+        let issuer = format!("https://login.microsoftonline.com/{directory}/v2.0");
+        let own = json!({ "clientId": CLIENT, "clientSecret": SECRET, "issuer": issuer });
+        json!({ "oauth": { "microsoft": changed(&of_cluster, own) } })
+    };
+    node.configure(with_directory("11111111-2222-3333-4444-555555555555")).await;
+    for directory in ["common", "organizations"] {
+        node.try_configure(with_directory(directory)).await.expect_error(400, "validation_error");
+    }
 }
