@@ -103,3 +103,28 @@ async fn a_member_without_audit_read_cannot_redirect_a_replay() {
         assert_eq!(stranger.call(index).await.body["data"]["object"]["id"], role);
     }
 }
+
+#[tokio::test]
+async fn a_member_without_audit_read_obtains_no_events_that_a_disabled_webhook_has_missed() {
+    let (node, receiver) = start().await;
+    let owner = node.register("alice").await.session;
+    let member = node.register("bob").await;
+    let acme = owner.creates_organization("Acme").await;
+    let create_role = async |name: &str| {
+        let role = json!({ "name": name, "permissions": WEBHOOKS });
+        owner.post("/roles", role).await.expect_ok(201).text_of("id")
+    };
+    node.adds_member(&acme, &member, &create_role("Integrator").await).await;
+    let enable = json!({ "active": true });
+    let redirect = json!({ "url": receiver.url_of("member") });
+    for (index, change) in [&enable, &redirect].into_iter().enumerate() {
+        let body = json!({ "url": receiver.url(), "events": ["role.created"], "active": false });
+        let path = format!("/webhooks/{}", owner.post("/webhooks", body).await.text_of("id"));
+        create_role(&format!("Missed {index}")).await;
+        member.session.patch(&path, change.clone()).await.expect_ok(200);
+        owner.patch(&path, enable.clone()).await.expect_ok(200);
+        let role = create_role(&format!("New {index}")).await;
+        assert_eq!(receiver.call(index).await.body["data"]["object"]["id"], role);
+        answer(owner.request(Method::DELETE, &path)).await.expect_ok(200);
+    }
+}

@@ -214,21 +214,55 @@ async fn an_endpoint_that_never_responds_delays_no_other() {
 }
 
 #[tokio::test]
-async fn a_webhook_receives_nothing_while_it_is_inactive() {
+async fn the_events_of_an_inactive_webhook_wait_until_it_is_enabled() {
     let receiver = WebhookReceiver::start().await;
     let node = local().start().await;
     let created = node.create_webhook(receiver.url(), json!({ "active": false })).await;
     assert_eq!(created.data()["active"], false);
     let path = format!("/webhooks/{}", created.text_of("id"));
-    node.register("alice").await;
+    let alice = node.register("alice").await;
+    assert_eq!(answer(node.server(Method::GET, &path)).await.data()["backlog"], 1);
+    assert!(receiver.received().is_empty());
     node.send(Method::PATCH, &path, json!({ "active": true })).await.expect_ok(200);
     let bob = node.register("bob").await;
-    assert_eq!(addresses(&received(&receiver, 1).await), [&*bob.email]);
+    assert_eq!(addresses(&received(&receiver, 2).await), [&*alice.email, &*bob.email]);
     answer(node.server(Method::DELETE, &path)).await.expect_ok(200);
     answer(node.server(Method::GET, &path)).await.expect_error(404, "resource_not_found");
     node.create_webhook(receiver.url(), json!({})).await;
     let carol = node.register("carol").await;
-    assert_eq!(addresses(&received(&receiver, 2).await), [&*bob.email, &*carol.email]);
+    assert_eq!(addresses(&received(&receiver, 3).await)[2..], [&*carol.email]);
+}
+
+#[tokio::test]
+async fn an_enabled_webhook_continues_with_its_retries_and_its_backlog() {
+    let receiver = WebhookReceiver::start().await;
+    receiver.will_answer(&[500]);
+    let node = local().with("webhooks.retries", "3s").start().await;
+    let webhook = node.create_webhook(receiver.url(), json!({})).await.text_of("id");
+    let path = format!("/webhooks/{webhook}");
+    let alice = node.register("alice").await;
+    node.delivery_with(&webhook, "retrying").await;
+    node.send(Method::PATCH, &path, json!({ "active": false })).await.expect_ok(200);
+    let bob = node.register("bob").await;
+    node.send(Method::PATCH, &path, json!({ "active": true })).await.expect_ok(200);
+    let calls = received(&receiver, 3).await;
+    assert_eq!(addresses(&calls), [&*alice.email, &*alice.email, &*bob.email]);
+}
+
+#[tokio::test]
+async fn the_server_verifies_only_a_signature_of_the_last_minutes() {
+    const SECRET: &str = "whsec_abc123...";
+    let receiver = WebhookReceiver::start().await;
+    let node = local().start().await;
+    let id = node.create_webhook(receiver.url(), json!({ "secret": SECRET })).await.text_of("id");
+    let now = std::time::UNIX_EPOCH.elapsed().expect("a time").as_secs();
+    for (timestamp, status) in [(now - 60, 200), (now - 400, 400), (now + 400, 400)] {
+        let signature = janua_services::outbound::signature(SECRET.as_bytes(), timestamp, "{}");
+        let body = json!({
+            "payload": "{}", "signature": signature, "timestamp": timestamp, "webhookId": id,
+        });
+        assert_eq!(node.send(Method::POST, "/webhooks/verify", body).await.status, status);
+    }
 }
 
 #[tokio::test]

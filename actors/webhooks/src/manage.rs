@@ -26,6 +26,9 @@ use crate::{GivenSecrets, Webhooks};
 /// Time for which deliveries are also signed with the old secret after a rotation.
 const GRACE: Duration = Duration::from_secs(24 * 3600);
 
+/// Maximum difference between the timestamp of a verified delivery and the present time, as in the SDKs.
+const TOLERANCE: Duration = Duration::from_secs(5 * 60);
+
 /// Name of the event that a test sends.
 const TEST: &str = "webhook.test";
 
@@ -230,7 +233,7 @@ impl Webhooks {
         Ok((delivery, body, level))
     }
 
-    /// True if the signature of a received delivery is valid.
+    /// True if the signature of a received delivery is valid and recent. An old one may come from a recording.
     pub async fn verify(
         &self,
         context: &Context,
@@ -242,7 +245,8 @@ impl Webhooks {
         let webhook = self.get(context, id).await?;
         let now = self.now();
         let secrets = Secrets::decrypt(&self.tenant.encryption_key().await?, &webhook, now)?;
-        Ok(secrets.verify(signature, timestamp, payload))
+        let is_recent = now.unix_seconds().abs_diff(timestamp) <= TOLERANCE.as_secs();
+        Ok(is_recent && secrets.verify(signature, timestamp, payload))
     }
 
     async fn require_active(&self, context: &Context, id: WebhookId) -> Result<(), RequestError> {

@@ -34,7 +34,7 @@ const WRITE: Access = Access::TenantOrOrganization(&Permission::new("webhooks:wr
 const VERIFICATION_FAILED: Code = Code::Extension(&row(
     StatusCode::BAD_REQUEST,
     "webhook_verification_failed",
-    "The signature does not match; send payload and timestamp exactly as received",
+    "The signature does not match or is too old; send payload and timestamp exactly as received, within five minutes",
 ));
 
 /// OpenAPI tag of these endpoints.

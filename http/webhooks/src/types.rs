@@ -82,7 +82,7 @@ pub struct UpdateWebhookRequest {
     #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
     pub headers: Option<Option<Headers>>,
-    /// True if the webhook receives events. An activated webhook continues with the next event.
+    /// True if the webhook receives events. An activated webhook continues where it has stopped.
     #[garde(skip)]
     pub active: Option<bool>,
     /// Rule for the events after a failed delivery.

@@ -180,7 +180,7 @@ pub struct Redeliver {
     pub delivery: DeliveryId,
 }
 
-/// Repeats the events after one sequence up to another. Replaces an unfinished repetition.
+/// Repeats the events after one sequence up to another. An unfinished repetition grows to cover both spans.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplayEvents {
     pub webhook: WebhookId,
@@ -238,7 +238,7 @@ fn limit_failed(
     Ok(())
 }
 
-/// Ends the retries of a webhook that no longer receives events. The deliveries remain listed.
+/// Ends the retries of a webhook. The deliveries remain listed.
 pub(crate) fn give_up_all(
     context: &mut ApplyContext<'_, '_>,
     webhook: WebhookId,
@@ -315,7 +315,16 @@ impl Command for ReplayEvents {
         // Later events are new to the webhook anyway.
         let last = self.last.min(cursor.position);
         let replay = Replay { requested: context.now, position: self.after, last };
-        cursor.replay = Some(replay).filter(|replay| !replay.is_finished());
+        let replay = Some(replay).filter(|replay| !replay.is_finished());
+        cursor.replay = match (cursor.replay, replay) {
+            _ if context.version()? < 4 => replay,
+            (Some(first), Some(second)) => Some(Replay {
+                position: first.position.min(second.position),
+                last: first.last.max(second.last),
+                ..second
+            }),
+            (first, second) => first.or(second),
+        };
         context.put::<Cursor>(webhook.id, &cursor)?;
         context.records_changed::<Webhook>(webhook.organization);
         Ok(())

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::authors::choose_receiver;
 use crate::delivery::{self, Cursor};
 use crate::history::allows_history;
-use crate::{CREATED, DELETED, DISABLED, Header, Ordering, UPDATED, WebhookId};
+use crate::{CREATED, DELETED, DISABLED, Header, Ordering, UPDATED, WebhookId, v3};
 
 /// A webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -253,16 +253,38 @@ impl Webhook {
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<(), StorageError> {
         (self.is_active, self.disabled) = (false, Some(context.now));
-        delivery::give_up_all(context, self.id)?;
+        v3::end_retries(context, self.id)?;
         context.record(self.event(DISABLED).without_origin());
         self.save(context)
     }
 
     /// Starts with the next event. Earlier ones are available through a replay.
-    fn start(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(crate) fn start(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         let position = context.last_sequence()?;
         let cursor = Cursor { position, replay: None, failing_since: None };
         context.put::<Cursor>(self.id, &cursor)
+    }
+
+    /// Adapts the deliveries to a change of a webhook that was disabled. It continues where it has stopped.
+    ///
+    /// Invariant: if the principal may not read past events, enabling or redirecting the webhook skips those that
+    /// it has missed. Otherwise a member could have the events of months sent to a URL of their own.
+    fn resume(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        before: &Self,
+    ) -> Result<(), StorageError> {
+        let is_redirected = self.url != before.url || self.events != before.events;
+        if (self.is_active || is_redirected) && !allows_history(context)? {
+            delivery::give_up_all(context, self.id)?;
+            return self.start(context);
+        }
+        if self.is_active {
+            // Otherwise the next failure would switch the webhook off again.
+            let cursor = Cursor { failing_since: None, ..Cursor::load(&context.view(), self.id)? };
+            context.put::<Cursor>(self.id, &cursor)?;
+        }
+        Ok(())
     }
 
     fn remove_records(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -348,10 +370,10 @@ impl Command for Update {
             context.require_feature(Feature::EventDelivery)?;
         }
         webhook.record(context, UPDATED);
-        match (was_active, webhook.is_active) {
-            (false, true) => webhook.start(context)?,
-            (true, false) => delivery::give_up_all(context, webhook.id)?,
-            _ => {}
+        if context.version()? < 4 {
+            v3::switch(context, &webhook, was_active)?;
+        } else if !was_active {
+            webhook.resume(context, &disabled)?;
         }
         webhook.save(context)?;
         Ok(webhook)

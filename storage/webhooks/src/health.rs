@@ -55,9 +55,7 @@ impl Webhook {
     pub fn health(&self, view: &View<'_>) -> Result<Health, StorageError> {
         let cursor = Cursor::load(view, self.id)?;
         let DeliveryLog(delivered) = view.get(self.id)?.unwrap_or_default();
-        // An inactive webhook continues with the next event after its activation.
-        let backlog =
-            if self.is_active { view.count_events(&self.filter(), cursor.position)? } else { 0 };
+        let backlog = view.count_events(&self.filter(), cursor.position)?;
         let last_success = delivered.iter().map(|delivery| delivery.last_attempt.at).max();
         Ok(Health { backlog, last_success, failing_since: cursor.failing_since })
     }

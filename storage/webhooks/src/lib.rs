@@ -12,6 +12,7 @@ mod lists;
 mod report;
 #[cfg(test)]
 mod tests;
+mod v3;
 
 pub use delivery::{
     Attempt, AttemptResult, Cursor, Delivery, DeliveryLog, DeliveryState, FailedDelivery, LOGGED,

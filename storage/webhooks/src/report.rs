@@ -9,7 +9,7 @@ use janua_state::frame::context::ApplyContext;
 use serde::{Deserialize, Serialize};
 
 use crate::delivery::{self, Cursor, Delivery};
-use crate::{DISABLED, Webhook, WebhookId};
+use crate::{DISABLED, Webhook, WebhookId, v3};
 
 /// Time without a successful delivery after which a webhook is switched off.
 const DEAD_AFTER: Duration = Duration::from_secs(5 * 24 * 3600);
@@ -23,8 +23,8 @@ pub struct DeliveryReport {
     pub cursor: Option<Cursor>,
     /// The results of deliveries, oldest first. Only the last of many successful ones are included.
     pub deliveries: Vec<Delivery>,
-    /// True if a failed delivery was dropped, because the budget of its organization is used up. Nothing would repeat it,
-    /// so the webhook is switched off.
+    /// True if a failed delivery was dropped, because the budget of its organization is used up. The webhook is
+    /// then switched off, and repeats the event once it is enabled.
     pub has_lost_failure: bool,
 }
 
@@ -66,14 +66,18 @@ fn record(
     delivery::record_results(context, webhook.id, report.deliveries)?;
     if !webhook.is_active {
         // The deliveries have failed shortly before the webhook was switched off.
-        return Ok(delivery::give_up_all(context, webhook.id)?);
+        return Ok(v3::end_retries(context, webhook.id)?);
     }
     // A later position is of the tenant that a restore has replaced.
     let last = context.last_sequence()?;
-    let Some(reported) = report.cursor.filter(|cursor| cursor.position <= last) else {
+    let Some(mut reported) = report.cursor.filter(|cursor| cursor.position <= last) else {
         return Ok(());
     };
     let known = Cursor::load(&context.view(), webhook.id)?;
+    if report.has_lost_failure && context.version()? >= 4 {
+        // No record would repeat the event, so the cursor stays before it.
+        reported = Cursor { failing_since: reported.failing_since, ..known };
+    }
     // A replay that was requested meanwhile is not the one that the report is about.
     let replay = match (known.replay, reported.replay) {
         (Some(known), Some(reported)) if known.requested == reported.requested => Some(reported),
@@ -89,7 +93,7 @@ fn record(
         || cursor.failing_since.is_some_and(|since| context.now.since(since) >= DEAD_AFTER)
     {
         (webhook.is_active, webhook.disabled) = (false, Some(context.now));
-        delivery::give_up_all(context, webhook.id)?;
+        v3::end_retries(context, webhook.id)?;
         webhook.record(context, DISABLED);
         webhook.save(context)?;
     }

@@ -102,6 +102,11 @@ fn fill(world: &mut World, events: u64) {
     }
 }
 
+fn set_active(is_active: bool) -> Update {
+    let changes = Changes { is_active: Some(is_active), ..Changes::default() };
+    Update { id: HOOK, changes, secret: None, headers: None }
+}
+
 fn at(position: u64) -> Cursor {
     Cursor { position, ..Cursor::default() }
 }
@@ -170,34 +175,29 @@ fn a_webhook_is_switched_off_after_five_days_without_success() {
     let failing = Cursor { failing_since: Some(world.now), ..at(9) };
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START });
     world.pass(4 * DAY);
-    world.report(failing.clone(), vec![retrying]);
+    world.report(failing.clone(), vec![retrying.clone()]);
     assert!(world.webhook().is_active);
     world.pass(DAY);
     world.report(failing, Vec::new());
     let webhook = world.webhook();
     assert_eq!((webhook.is_active, webhook.disabled), (false, Some(world.now)));
     assert_eq!(world.events().last().map(String::as_str), Some("webhook.disabled"));
-    let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
-    assert_eq!(failed[0].state, DeliveryState::Dead);
 
-    // It continues with the next event, not with those that it has missed.
-    let changes = Changes { is_active: Some(true), ..Changes::default() };
-    let webhook = world
-        .propose(Update { id: HOOK, changes, secret: None, headers: None })
-        .expect("a webhook");
+    // It continues where it has stopped, and has five more days.
+    let webhook = world.propose(set_active(true)).expect("a webhook");
     assert_eq!((webhook.is_active, webhook.disabled), (true, None));
-    assert_eq!(world.cursor(), at(world.events().len() as u64));
+    assert_eq!(world.cursor(), at(9));
+    assert_eq!(Delivery::failed(&world.view(), HOOK).expect("deliveries"), [retrying]);
 }
 
 #[test]
-fn a_delivery_that_fails_while_its_webhook_is_switched_off_is_not_retried() {
+fn a_delivery_that_fails_while_its_webhook_is_switched_off_is_retried_later() {
     let mut world = World::with_webhook();
-    let changes = Changes { is_active: Some(false), ..Changes::default() };
-    world.propose(Update { id: HOOK, changes, secret: None, headers: None }).expect("a webhook");
+    world.propose(set_active(false)).expect("a webhook");
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START.after(HOUR) });
-    world.report(at(1), vec![retrying]);
-    let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
-    assert_eq!(failed[0].state, DeliveryState::Dead);
+    world.report(at(1), vec![retrying.clone()]);
+    world.propose(set_active(true)).expect("a webhook");
+    assert_eq!(Delivery::failed(&world.view(), HOOK).expect("deliveries"), [retrying]);
 }
 
 #[test]
@@ -230,6 +230,20 @@ fn a_replay_ends_with_its_last_event() {
     assert_eq!(world.cursor().replay.map(|replay| replay.position), Some(30));
     world.report(reported(50), Vec::new());
     assert_eq!(world.cursor().replay, None);
+}
+
+#[test]
+fn a_second_replay_keeps_the_rest_of_the_first() {
+    let mut world = World::with_webhook();
+    fill(&mut world, 50);
+    world.report(at(50), Vec::new());
+    for (after, last, span) in
+        [(10, 20, (10, 20)), (30, 40, (10, 40)), (5, 8, (5, 40)), (45, 45, (5, 40))]
+    {
+        world.propose(ReplayEvents { webhook: HOOK, after, last }).expect("a replay");
+        let replay = world.cursor().replay.expect("a replay");
+        assert_eq!((replay.position, replay.last), span);
+    }
 }
 
 #[test]
@@ -330,9 +344,11 @@ fn the_recorded_log_replays_to_its_digests() {
 }
 
 #[test]
-fn a_lost_failure_switches_the_webhook_off() {
+fn a_lost_failure_switches_the_webhook_off_before_its_event() {
     let mut world = World::with_webhook();
-    let cursor = Some(at(1));
+    let before = world.cursor();
+    fill(&mut world, before.position + 1);
+    let cursor = Some(at(before.position + 1));
     let deliveries = Vec::new();
     let report = DeliveryReport {
         tenant: TENANT,
@@ -345,4 +361,5 @@ fn a_lost_failure_switches_the_webhook_off() {
         .propose_for(TenantNumber::CLUSTER, ReportDeliveries { reports: vec![report] })
         .expect("a report");
     assert!(!world.webhook().is_active);
+    assert_eq!(world.cursor(), before);
 }

@@ -177,8 +177,8 @@ function setActive(webhookId, active) {
     isDestructive: !active,
     worksWhenManaged: !active,
     description: active
-      ? t('Deliveries start with the next event.')
-      : t('Stops all deliveries. A replay can send the missed events later.'),
+      ? t('Deliveries continue where they stopped.')
+      : t('Stops all deliveries. Events wait until you enable the webhook.'),
     body: () => ({ active }),
     success: t('Webhook saved.'),
   });
