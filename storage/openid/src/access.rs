@@ -156,12 +156,18 @@ pub(crate) fn select(allowed: Vec<String>, scope: &str) -> Vec<String> {
     allowed.into_iter().filter(|name| requested.contains(name.as_str())).collect()
 }
 
-/// Adds the allowed scopes of a resource server to a `scope` parameter that names none of its scopes.
-fn complete(scope: Option<&str>, server: &ResourceServer, allowed: &[String]) -> String {
+/// True if a `scope` parameter is empty, or names only standard scopes.
+fn is_standard(scope: &str) -> bool {
+    scope.split_ascii_whitespace().all(|name| scopes::STANDARD.contains(&name))
+}
+
+/// Adds the allowed scopes of a resource server to a `scope` parameter that names only standard scopes. MCP clients
+/// send such a parameter, or none, if the server announces no scopes.
+///
+/// Invariant: an unknown scope prevents this. Otherwise a typo in `invoices:read` would grant `invoices:write` too.
+fn complete(scope: Option<&str>, allowed: &[String]) -> String {
     let scope = scope.unwrap_or_default();
-    let requested: BTreeSet<_> = scope.split(' ').collect();
-    let names_one = server.scopes.iter().any(|own| requested.contains(own.name.as_str()));
-    if names_one { scope.into() } else { format!("{scope} {}", allowed.join(" ")) }
+    if is_standard(scope) { format!("{scope} {}", allowed.join(" ")) } else { scope.into() }
 }
 
 /// Rejects a `resource` parameter that names another resource than the authorization.
@@ -214,7 +220,7 @@ impl Client {
     ) -> Result<Access, Failure> {
         let target = self.requested_target(view, scope, resource)?;
         let requested = match &target {
-            Some((server, allowed)) if !allowed.is_empty() => complete(scope, server, allowed),
+            Some((_, allowed)) if !allowed.is_empty() => complete(scope, allowed),
             _ => scope.unwrap_or(scopes::OPENID).into(),
         };
         let requested = self.with_default_scopes(&requested);
@@ -239,8 +245,7 @@ impl Client {
             view.get::<Organization>(organization)?.ok_or(Denial::Ended)?;
         }
         if self.settings.resources.is_empty() && resource.is_none() {
-            let mut names = scope.unwrap_or_default().split_ascii_whitespace();
-            if !names.all(|name| scopes::STANDARD.contains(&name)) {
+            if !is_standard(scope.unwrap_or_default()) {
                 return Err(Denial::Scope.into());
             }
             return Ok((None, Vec::new()));
@@ -258,7 +263,7 @@ impl Client {
             }
             // A service account of Keycloak must request its optional scopes.
             None => return Ok((Some(server), select(allowed, &self.with_default_scopes("")))),
-            Some(_) if resource.is_some() => complete(scope, &server, &allowed),
+            Some(_) if resource.is_some() => complete(scope, &allowed),
             Some(scope) => scope.into(),
         };
         let scopes = require_usable(select(allowed, &self.with_default_scopes(&requested)))?;

@@ -29,6 +29,8 @@ async fn a_scope_or_an_audience_selects_the_resource() {
         ("openid read", "", "openid", ISSUER),
         ("openid read files", MAIL, "openid read", MAIL),
         ("openid", MAIL, "openid mail read", MAIL),
+        // A typo grants nothing.
+        ("openid reed", MAIL, "openid", MAIL),
     ] {
         let fields = [("scope", scope), ("audience", audience), ("grant_type", grants[1])];
         let tokens = notes.tokens(&mut tab, &fields).await;
@@ -39,6 +41,8 @@ async fn a_scope_or_an_audience_selects_the_resource() {
         let own = notes.post("token", &fields).await;
         assert_eq!(own.body["scope"].as_str(), granted.strip_prefix("openid "));
     }
+    tab.open(&notes.address(&[("scope", "reed"), ("resource", MAIL)])).await;
+    tab.expect_error("invalid_scope");
     tab.open(&notes.address(&[("scope", "files mail")])).await;
     tab.expect_error("invalid_scope");
     tab.open(&notes.address(&[("resource", FILES), ("audience", MAIL)])).await;
