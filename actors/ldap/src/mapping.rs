@@ -6,7 +6,7 @@ use janua_base::email::EmailAddress;
 use janua_base::timestamp::Timestamp;
 use janua_base::username::Username;
 use janua_ldap_state::groups::GroupEntry;
-use janua_ldap_state::{Entry, EntryProblem, Preset, Settings};
+use janua_ldap_state::{Entry, EntryProblem, Preset, Settings, time_digits};
 use janua_state::identity::users::{Changes, MAX_METADATA_BYTES};
 
 use crate::client::RawEntry;
@@ -27,23 +27,33 @@ const ACCOUNT_DISABLE: u64 = 2;
 /// Milliseconds from 1601, when the time of Active Directory begins, to 1970.
 const WINDOWS_EPOCH_MS: u64 = 11_644_473_600_000;
 
+/// The date in `pwdAccountLockedTime` with which an administrator locks an entry: `000001010000Z`.
+///
+/// Decision: any other date is ignored. It follows wrong passwords, so a stranger could suspend the account.
+const PERMANENT_LOCK: &str = "00000101";
+
+/// The attribute in which OpenLDAP's overlay ppolicy records the last change of a password.
+const PPOLICY_CHANGE: &str = "pwdChangedTime";
+
 /// The attributes for a disabled account, for its expiry, and for the last change of its password.
-const fn status_attributes(preset: Preset) -> Option<[&'static str; 3]> {
+const fn status_attributes(preset: Preset) -> [&'static str; 3] {
     match preset {
-        Preset::ActiveDirectory => Some(["userAccountControl", "accountExpires", "pwdLastSet"]),
-        Preset::FreeIpa => Some(["nsAccountLock", "krbPrincipalExpiration", "krbLastPwdChange"]),
-        Preset::OpenLdap => None,
+        Preset::ActiveDirectory => ["userAccountControl", "accountExpires", "pwdLastSet"],
+        Preset::FreeIpa => ["nsAccountLock", "krbPrincipalExpiration", "krbLastPwdChange"],
+        Preset::OpenLdap => ["pwdAccountLockedTime", "pwdEndTime", PPOLICY_CHANGE],
     }
 }
 
 /// The attributes for a password that must change, and for its expiry. Active Directory rejects the bind instead.
 const PASSWORD_STATUS: [&str; 2] = ["pwdReset", "krbPasswordExpiration"];
 
-/// The attributes of a user that a search requests.
-pub(crate) fn user_attributes(settings: &Settings) -> Vec<&str> {
+/// The attributes of a user that a search requests, in a cluster with this data version.
+pub(crate) fn user_attributes(settings: &Settings, version: u16) -> Vec<&str> {
     let names = &settings.attributes;
     let fixed = [&names.id, &names.username, &names.email, &names.first_name, &names.last_name];
-    let mut all: Vec<&str> = status_attributes(settings.preset).map(Vec::from).unwrap_or_default();
+    let mut all: Vec<&str> = status_attributes(settings.preset).into();
+    // Data version 3 would take each first value for a change, and sign all users out.
+    all.retain(|name| version >= 4 || *name != PPOLICY_CHANGE);
     all.extend(fixed.into_iter().chain(names.app_metadata.values()).map(String::as_str));
     if settings.preset != Preset::ActiveDirectory {
         all.extend(PASSWORD_STATUS.into_iter().chain([UID]));
@@ -108,7 +118,7 @@ fn id(raw: &RawEntry, settings: &Settings) -> Result<Vec<u8>, EntryProblem> {
 
 /// Returns true for a disabled or expired account, and a number that grows with each change of its password.
 fn status(raw: &RawEntry, preset: Preset, now: Timestamp) -> (bool, u64) {
-    let Some(names) = status_attributes(preset) else { return (false, 0) };
+    let names = status_attributes(preset);
     let [flag, expires, changed] = names.map(|name| raw.texts(name).next().unwrap_or_default());
     if preset == Preset::ActiveDirectory {
         let number = |text: &str| text.parse::<u64>().unwrap_or_default();
@@ -116,17 +126,12 @@ fn status(raw: &RawEntry, preset: Preset, now: Timestamp) -> (bool, u64) {
             (1..=(now.unix_ms() + WINDOWS_EPOCH_MS) * 10_000).contains(&number(expires));
         return (number(flag) & ACCOUNT_DISABLE != 0 || has_expired, number(changed));
     }
-    (flag.eq_ignore_ascii_case("true") || has_passed(expires, now), time_digits(changed))
+    let is_locked = flag.eq_ignore_ascii_case("true") || flag.starts_with(PERMANENT_LOCK);
+    (is_locked || has_passed(expires, now), time_digits(changed))
 }
 
 fn has_passed(time: &str, now: Timestamp) -> bool {
     (1..=time_digits(&now.to_string())).contains(&time_digits(time))
-}
-
-/// Converts a time in UTC to the number `YYYYMMDDhhmmss`.
-fn time_digits(time: &str) -> u64 {
-    let digits = time.bytes().filter(u8::is_ascii_digit).take(14);
-    digits.fold(0, |number, digit| number * 10 + u64::from(digit - b'0'))
 }
 
 /// Reads the values for `appMetadata`, the smallest attribute first. It stops once they exceed the size that an account accepts.

@@ -34,6 +34,8 @@ pub(crate) struct Reader {
     /// The settings of the connection. The first of their URLs is the one that has responded.
     pub settings: Settings,
     pub now: Timestamp,
+    /// The data version of the cluster.
+    pub version: u16,
 }
 
 impl Reader {
@@ -43,6 +45,7 @@ impl Reader {
         password: &str,
         networks: &Networks,
         now: Timestamp,
+        version: u16,
     ) -> Result<Self, LdapError> {
         let mut settings = connection.settings.clone();
         let mut failure = LdapError::Timeout;
@@ -53,7 +56,7 @@ impl Reader {
                 client.bind(&settings.bind_dn, password).await.map(|()| client)
             };
             match bind.await {
-                Ok(client) => return Ok(Self { client, settings, now }),
+                Ok(client) => return Ok(Self { client, settings, now, version }),
                 Err(LdapError::Rejected { code: code @ (32 | 34 | 48 | 49), message }) => {
                     return Err(LdapError::ServiceBind { code, message });
                 }
@@ -112,9 +115,9 @@ impl Reader {
         attribute: Option<&str>,
         condition: impl Fn(&RawEntry) -> bool,
     ) -> Result<Vec<Result<NamedEntry, EntryProblem>>, LdapError> {
-        let Self { client, settings, now } = self;
+        let Self { client, settings, now, version } = self;
         let filter = parse(&settings.users.filter)?.and(filter);
-        let mut attributes = mapping::user_attributes(settings);
+        let mut attributes = mapping::user_attributes(settings, *version);
         let mut found = Vec::new();
         attributes.extend(attribute);
         let search = Search::below(&settings.users.base_dn, &filter, &attributes);

@@ -101,8 +101,9 @@ impl Ldap<'_> {
             }
             _ => true,
         };
+        let version = self.tenant.node().agreed_version();
         let open = async move {
-            Reader::open(&connection, password.expose(), &directories.networks, now).await
+            Reader::open(&connection, password.expose(), &directories.networks, now, version).await
         };
         if !is_first {
             drop(guard);

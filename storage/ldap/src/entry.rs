@@ -12,6 +12,7 @@ use janua_state::frame::json;
 use janua_state::frame::record::{Bound, Record};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::GroupId;
+use janua_state::identity::reset;
 use janua_state::identity::users::{
     self, AccountSource, Changes, EmailOwner, LdapIdentity, MAX_METADATA_BYTES, NewUser,
     SuspendedBy, User,
@@ -19,10 +20,13 @@ use janua_state::identity::users::{
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::{LdapConnection, Settings, imported};
+use crate::{LdapConnection, Preset, Settings, imported};
 
 /// Maximum size of the mapped values of `appMetadata`. Users edit their entries, and must leave room for a hook's patch.
 const MAX_MAPPED_BYTES: usize = MAX_METADATA_BYTES / 2;
+
+/// Maximum time by which the clock of a directory may be behind, in milliseconds.
+const MAX_CLOCK_SKEW_MS: u64 = 3_600_000;
 
 /// A user's entry after the mapping of its attributes. Its values are valid and normalized.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,6 +80,14 @@ impl EntryAccount {
             confirmed,
             pending_groups: None,
         }
+    }
+
+    /// True if this `pwdChangedTime` is the first of the account, and older than its last login. The attribute has then
+    /// only become readable, for example by an upgrade, which must not sign all users out.
+    fn is_first_and_old(&self, password_changed: u64) -> bool {
+        let limit = self.confirmed.unix_ms().saturating_sub(MAX_CLOCK_SKEW_MS);
+        let limit = time_digits(&Timestamp::from_unix_ms(limit).to_string());
+        self.password_changed == 0 && password_changed < limit
     }
 }
 
@@ -197,8 +209,16 @@ impl Entry {
         }
         // Active Directory sets 0 when an administrator assigns a password that must change.
         let is_reset = self.password_changed == 0 && link.password_changed != 0;
+        if is_reset {
+            reset::pause_other_methods(context, &user)?;
+        }
         if is_reset || self.password_changed > link.password_changed {
-            user.end_directory_password(context)?;
+            let is_known = context.version()? >= 4
+                && connection.settings.preset == Preset::OpenLdap
+                && link.is_first_and_old(self.password_changed);
+            if !is_known {
+                user.end_directory_password(context)?;
+            }
             let link = EntryAccount { password_changed: self.password_changed, ..link };
             context.put::<EntryAccount>((connection.id, &self.id), &link)?;
             outcome.is_updated = true;
@@ -402,6 +422,12 @@ impl Entry {
         }
         (if after == before { present.into() } else { text }, problem)
     }
+}
+
+/// Converts a time in UTC to the number `YYYYMMDDhhmmss`.
+pub fn time_digits(time: &str) -> u64 {
+    let digits = time.bytes().filter(u8::is_ascii_digit).take(14);
+    digits.fold(0, |number, digit| number * 10 + u64::from(digit - b'0'))
 }
 
 /// Removes the link from an entry to its account, if there is one.

@@ -15,7 +15,7 @@ mod settings;
 mod tests;
 
 pub use connection::{Create, Delete, LdapConnection, Update};
-pub use entry::{Entry, EntryAccount, EntryOutcome, EntryProblem};
+pub use entry::{Entry, EntryAccount, EntryOutcome, EntryProblem, time_digits};
 pub use janua_base::ids::LdapConnectionId;
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};

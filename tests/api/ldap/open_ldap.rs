@@ -1,5 +1,6 @@
 //! Logins and runs against OpenLDAP's slapd. `tests/long/directories` does the same with Samba.
 
+use janua_tests::Session;
 use janua_tests::ldap::{self, BIND_DN, BIND_PASSWORD, PASSWORD, Slapd, group_dn, user_dn};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -174,4 +175,31 @@ async fn the_uid_of_a_colleague_joins_no_group_and_costs_the_colleague_none() {
     }
     set_uid("eve", "king");
     assert_eq!(count_after_login("eve").await, 3, "a renamed user joins the groups of a free uid");
+}
+
+#[tokio::test]
+#[ignore = "needs slapd"]
+async fn ppolicy_ends_the_sessions_of_a_locked_or_expired_entry_and_of_a_replaced_password() {
+    let node = ldap::start_node().await;
+    let slapd = Slapd::start().await;
+    let changes = [
+        ("ada", "pwdAccountLockedTime", "000001010000Z", "succeeded 0 0 1"),
+        ("bob", "pwdEndTime", "20200101000000Z", "succeeded 0 0 1"),
+        ("eve", "userPassword", "Another-river-59!", "succeeded 0 1 0"),
+        // A stranger can cause this lock with wrong passwords.
+        ("joe", "pwdAccountLockedTime", "20200101000000Z", "succeeded 0 0 0"),
+    ];
+    for (name, ..) in changes {
+        slapd.add_user(name);
+    }
+    let id = ldap::connect(&node, slapd.connection()).await;
+    for (name, attribute, value, expected) in changes {
+        let session = Session::of(&node.api, ldap::log_in(&node, name).await.expect_ok(200).data());
+        let dn = user_dn(name);
+        slapd.modify(&format!(
+            "dn: {dn}\nchangetype: modify\nreplace: {attribute}\n{attribute}: {value}"
+        ));
+        assert_eq!(summary(&ldap::synchronize(&node, &id).await), expected, "{name}");
+        assert_eq!(session.get("/users/me").await.status == 200, name == "joe", "{name}");
+    }
 }

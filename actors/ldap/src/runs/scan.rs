@@ -90,10 +90,10 @@ impl RawScan {
     ) -> Result<Self, LdapError> {
         let mut all = Self::default();
         let deadline = Instant::now() + MAX_SCAN;
-        let Reader { client, settings, now } = &mut reader;
+        let Reader { client, settings, now, version } = &mut reader;
         client.limits = LIMITS;
         let filter = parse(&settings.users.filter)?;
-        let attributes = mapping::user_attributes(settings);
+        let attributes = mapping::user_attributes(settings, *version);
         let searched =
             client.search(Search::below(&settings.users.base_dn, &filter, &attributes), |raw| {
                 let entry = mapping::user(&raw, settings, *now);

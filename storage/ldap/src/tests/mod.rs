@@ -11,7 +11,7 @@ use janua_state::testing::{HOUR, World, email, encrypted, golden, new_session, r
 
 use crate::{
     AcceptEntry, CAPABILITY, Create, Delete, Entry, LdapConnection, LdapConnectionId, Preset,
-    Search, Settings, Update,
+    Search, Settings, Update, time_digits,
 };
 
 fn new_world() -> World {
@@ -89,14 +89,14 @@ fn a_change_in_the_directory_or_of_the_connection_ends_earlier_proofs() {
     let connection = connect(world, 1, false);
     let before = accept(world, &connection, entry(1, "ada", 1)).expect("an account");
     log_in(world, &before, 1).expect("a session");
-    let ada =
-        accept(world, &connection, Entry { password_changed: 1, ..entry(1, "ada", 1) }).unwrap();
+    let password_changed = time_digits(&world.now.to_string());
+    let ada = accept(world, &connection, Entry { password_changed, ..entry(1, "ada", 1) }).unwrap();
     assert_eq!((ada.sessions, log_in(world, &before, 2)), (0, Err(Rejection::InvalidCredentials)));
     for (is_disabled, status) in [(true, Status::Suspended), (false, Status::Active)] {
         let account = accept(
             world,
             &connection,
-            Entry { is_disabled, password_changed: 1, ..entry(1, "ada", 1) },
+            Entry { is_disabled, password_changed, ..entry(1, "ada", 1) },
         );
         assert_eq!(account.unwrap().status, status);
     }
@@ -114,6 +114,20 @@ fn a_change_in_the_directory_or_of_the_connection_ends_earlier_proofs() {
     assert_eq!(log_in(world, &ada, 3), Err(Rejection::AccountSuspended));
     world.propose(update(1, true, "")).expect("a change");
     assert_eq!(accept(world, &connection, entry(1, "ada", 1)), Err(Rejection::Stale));
+}
+
+#[test]
+fn the_first_time_of_a_password_change_ends_no_session_if_it_precedes_the_last_login() {
+    let world = &mut new_world();
+    let connection = connect(world, 1, false);
+    let first = time_digits(&world.now.to_string());
+    world.pass(2 * HOUR);
+    let ada = accept(world, &connection, entry(1, "ada", 1)).expect("an account");
+    log_in(world, &ada, 1).expect("a session");
+    for (password_changed, sessions) in [(first, 1), (first, 1), (first + 1, 0)] {
+        let ada = accept(world, &connection, Entry { password_changed, ..entry(1, "ada", 1) });
+        assert_eq!(ada.expect("the account").sessions, sessions);
+    }
 }
 
 #[test]
