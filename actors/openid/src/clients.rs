@@ -188,7 +188,7 @@ impl Provider {
             return Err(RequestError::field("clientId", "must not begin with cli_"));
         }
         let records = self.tenant.read().await?;
-        servers.resolve(&self.tenant.view(&records), &mut settings)?;
+        servers.resolve(&self.tenant.view(&records), &mut settings, &[])?;
         chosen.check(&settings)?;
         self.create(context, settings, chosen, None).await
     }
@@ -208,7 +208,7 @@ impl Provider {
         let allowed =
             before.allowed_redirect_uris.iter().filter(|uri| is_at_pattern(settings, uri));
         settings.allowed_redirect_uris = allowed.cloned().collect();
-        servers.resolve(view, settings)?;
+        servers.resolve(view, settings, &before.federation)?;
         chosen.check(settings)?;
         self.check_with_addresses(settings, before, self.payer(false), Source::Api.of_urls())
             .await?;
@@ -280,7 +280,7 @@ impl Provider {
                 let mut settings = before.clone();
                 change(&mut settings);
                 require_same_kind(&before, &settings)?;
-                servers.resolve(&view, &mut settings)?;
+                servers.resolve(&view, &mut settings, &before.federation)?;
                 if source != Source::Api {
                     check_self_registered(&settings)?;
                 }

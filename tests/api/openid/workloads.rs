@@ -98,3 +98,29 @@ async fn the_keys_of_a_workload_come_from_a_url_or_from_the_document_of_its_own_
     }
     assert_eq!(platform.received().len(), 5, "keys are cached, and a failure is repeated once");
 }
+
+#[tokio::test]
+async fn a_workload_of_github_needs_a_permanent_id() {
+    const BY_NAME: &str = "repo:acme/shop:ref:refs/heads/main";
+    let node = Node::start().await;
+    let jwks = json!({ "keys": [ClientKey::generate("a").jwk] });
+    let github = json!({ "issuer": "https://token.actions.githubusercontent.com", "jwks": jwks });
+    let id = node.manage(Method::POST, "/trusted-issuers", github).await.text_of("id");
+    for (subject, claims, status) in [
+        (BY_NAME, json!(null), 400),
+        (BY_NAME, json!({ "repository": "acme/shop" }), 400),
+        ("repo:acme/shop:ref:refs/tags/shop@1", json!(null), 400),
+        ("repo:acme/shop:environment:repository_id", json!(null), 400),
+        (BY_NAME, json!({ "repository_id": "4711" }), 201),
+        (BY_NAME, json!({ "repository_owner_id": "12" }), 201),
+        ("repo:acme@12/shop@4711:ref:refs/heads/main", json!(null), 201),
+        ("repository_id:4711:ref:refs/heads/main", json!(null), 201),
+    ] {
+        let client = json!({
+            "name": "Deployment", "authMethod": "federated_jwt", "grantTypes": ["client_credentials"],
+            "federation": [{ "issuerId": id, "subject": subject, "claims": claims }],
+        });
+        let created = node.manage(Method::POST, "/clients", client).await;
+        assert_eq!(created.status, status, "{subject} {claims}: {}", created.text);
+    }
+}
