@@ -17,6 +17,7 @@ from pydantic import ValidationError
 
 from janua import (
     APIConnectionError,
+    APIError,
     AuthenticationError,
     ConflictError,
     InvalidRequestError,
@@ -31,6 +32,14 @@ from janua.models import SessionTokens
 def registered(janua: JanuaClient) -> JanuaClient:
     """Returns a client that acts as a new user."""
     return janua.with_session(janua.auth.register(email=new_address(), password=PASSWORD).session)
+
+
+def test_the_client_of_a_user_has_none_of_the_rights_of_the_secret_key(janua: JanuaClient) -> None:
+    ada, bob = registered(janua), registered(janua).users.me.get()
+    for user in (ada, janua.with_options(token=ada.access_token())):
+        with pytest.raises(APIError, match="insufficient_permissions"):
+            user.users.update(bob.id, first_name="Eve")
+        assert user.users.me.update(first_name="Ada").first_name == "Ada"
 
 
 def test_errors_have_code_request_id_and_fields(janua: JanuaClient) -> None:

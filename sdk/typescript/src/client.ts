@@ -230,8 +230,7 @@ export class JanuaClient {
    * Returns a client that sends its requests with a bearer token: the access token of a user, the operator token
    * `jop_…`, or the SCIM token `scim_…` of an organization.
    *
-   * The requests still contain the secret key of this client. It allows methods for servers, such as `users.list`, no
-   * matter who the user is.
+   * The requests have only the rights of that token, and none of this client's secret key.
    *
    * @throws JanuaError with `invalid_token` for an empty or malformed token.
    */

@@ -74,7 +74,7 @@ export class Transport {
   #node = 0;
 
   constructor(options: TransportOptions) {
-    if (![options.baseUrl].flat()[0]) throw new TypeError('baseUrl must be the address of the server');
+    assertName([options.baseUrl].flat()[0], 'baseUrl');
     this.#options = options;
     this.#baseUrls = [options.baseUrl].flat().map((url) => url.replace(/\/+$/, ''));
   }
@@ -201,7 +201,8 @@ function headersOf({ method, token, body }: OutgoingRequest, options: TransportO
   const headers = new Headers(options.headers);
   const set = (name: string, value?: string) => value && !headers.has(name) && headers.set(name, value);
   set('Authorization', token && `Bearer ${token}`);
-  set('X-API-Key', options.apiKey);
+  // Beside a token, a secret key only selects the tenant. Otherwise each user would have the rights of the key.
+  set(token && options.apiKey?.startsWith('jsk_') ? 'X-Janua-Application-Key' : 'X-API-Key', options.apiKey);
   set('X-Tenant-ID', options.tenantId);
   set('X-Organization-ID', options.organizationId);
   if (body) set('Content-Type', typeof body === 'string' ? 'application/x-ndjson' : 'application/json');

@@ -71,6 +71,13 @@ test('a client with a secret key keeps no session', async () => {
   assert.equal((await server.users.get(user.id)).email, user.email);
 });
 
+test('a client from withToken has none of the rights of the secret key', async () => {
+  const [ada, bob] = [await signUp(), await signUp()];
+  const { users } = server.withToken(await ada.janua.session.accessToken());
+  await assert.rejects(users.update(bob.user.id, { firstName: 'Eve' }), { code: 'insufficient_permissions' });
+  assert.equal((await users.me.update({ firstName: 'Ada' })).firstName, 'Ada');
+});
+
 test('a switch of the organization changes the access token', async () => {
   const { janua } = await signUp();
   const first = await janua.organizations.create({ name: 'First' });

@@ -48,10 +48,13 @@ class Options:
 
     def headers(self, token: str | None) -> dict[str, str]:
         """Returns the headers of a request with this access token."""
+        # Beside a token, a secret key only selects the tenant. Otherwise each user would have the rights of the key.
+        is_secret = self.api_key and self.api_key.startswith("jsk_")
+        api_key = None if token and is_secret else self.api_key
         headers = {
             "Authorization": token and f"Bearer {token}",
-            "X-API-Key": self.api_key,
-            "X-Janua-Application-Key": None if self.api_key else self.application_key,
+            "X-API-Key": api_key,
+            "X-Janua-Application-Key": None if api_key else self.api_key or self.application_key,
             "X-Tenant-ID": self.tenant_id,
             "X-Organization-ID": self.organization_id,
             "Idempotency-Key": self.idempotency_key,
