@@ -165,7 +165,9 @@ impl Call {
             Principal::Anonymous => {
                 (network.unwrap_or(Party::Backend), network.filter(|_| self.is_foreign))
             }
-            Principal::User { user, .. } => (Party::User(user), network),
+            Principal::User { user, .. } => {
+                (Party::User(user), network.filter(|_| !self.caller.lacks_visitor_address))
+            }
             principal if principal.is_server() => (Party::Backend, None),
             _ => {
                 (self.authorization.organization.map_or(Party::Backend, Party::Organization), None)

@@ -62,7 +62,7 @@ pub struct Caller {
     pub is_bootstrap: bool,
     /// The application that sends the request for a visitor. It may record events of that visitor's session.
     pub application: Option<Principal>,
-    /// True if the backend sends the request with its application key, and states no address for the visitor.
+    /// True if the backend sends the request for a visitor whose IP address it does not know.
     pub lacks_visitor_address: bool,
 }
 

@@ -114,7 +114,8 @@ impl<'a> Authorized<'a> {
             run: Run::current(),
             authorization: self.authorization,
             is_foreign: route.is_foreign(),
-            is_from_backend: caller.is_server() && client == head.client,
+            is_from_backend: caller.is_server()
+                && (client == head.client || caller.lacks_visitor_address),
             caller: *caller,
             allows_impersonation: endpoint.allows_impersonation,
             is_head: head.method == Method::HEAD,

@@ -1,6 +1,6 @@
 //! Second step: verifies the caller of a request, and determines the IP address of its client.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName};
@@ -17,6 +17,10 @@ use crate::request::client_address;
 
 /// Header in which a server with a secret key states the exact address of its visitor.
 const VISITOR_ADDRESS: HeaderName = HeaderName::from_static("x-janua-visitor-address");
+
+/// The address of a visitor whose backend does not know it. An IP rule would otherwise judge the backend's address,
+/// and admit all visitors if it lists the backend's network.
+const UNKNOWN_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
 
 /// A request whose credentials were examined.
 pub(crate) struct Identified<'a> {
@@ -79,16 +83,19 @@ fn for_visitor(
     }
     if is_for_visitor {
         caller.api_key = None;
-        caller.lacks_visitor_address = is_server && !headers.contains_key(VISITOR_ADDRESS);
     }
     // An endpoint without a tenant verifies no key, and has no rule for addresses.
     let stated =
         caller::single(headers, &VISITOR_ADDRESS)?.filter(|_| endpoint.access.has_tenant());
-    let Some(stated) = stated else { return Ok((caller, None)) };
     let invalid = |rule| Error::invalid(vec![Detail::new("X-Janua-Visitor-Address", rule)]);
-    if !is_server {
-        return Err(invalid("needs a secret key, in X-API-Key or X-Janua-Application-Key"));
-    }
-    let address: IpAddr = stated.parse().map_err(|_| invalid("must be an IP address"))?;
+    let address = match stated {
+        Some(text) if is_server => text.parse().map_err(|_| invalid("must be an IP address"))?,
+        Some(_) => {
+            return Err(invalid("needs a secret key, in X-API-Key or X-Janua-Application-Key"));
+        }
+        None if is_server && is_for_visitor => UNKNOWN_ADDRESS,
+        None => return Ok((caller, None)),
+    };
+    caller.lacks_visitor_address = address == UNKNOWN_ADDRESS;
     Ok((caller, Some(address.to_canonical())))
 }

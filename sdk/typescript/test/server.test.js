@@ -102,6 +102,7 @@ test("a check judges the visitor's IP address, and a page of Next.js keeps the r
   // The page's own guard must not pass by the IP address of the application's server.
   await organizations.update(id, { settings: { allowedIpRanges: ['127.0.0.0/8', '::1/128'] } });
   assert.equal(await mayRead(outside), false);
+  assert.deepEqual([(await visit()).organization, (await visit('127.0.0.1')).organization.id], [undefined, id]);
   const Cookie = (await proxy(new Request(appUrl, { headers }))).headers.get('x-middleware-request-cookie');
   assert.equal(await statusOfGuard(await auth.authenticate(new Headers({ Cookie })), 'members:read'), 403);
 

@@ -1,5 +1,6 @@
 //! The requests that the middleware of an application sends for its visitors.
 
+use janua_tests::visitor::FORM_TOKEN;
 use janua_services::jwt::Jwt;
 
 use super::*;
@@ -129,6 +130,22 @@ async fn the_key_of_an_application_states_an_address_and_adds_no_right() {
 }
 
 #[tokio::test]
+async fn an_ip_rule_does_not_judge_the_server_in_place_of_an_unknown_visitor() {
+    let product = Product::new().await;
+    let server = &product.server;
+    let acme = format!("/organizations/{}", product.acme);
+    let for_visitor = async || {
+        let request = bearing(Request::get(&acme), &product.bob.token);
+        send(&server.app, request.header(APPLICATION_KEY, &server.secret), "").await
+    };
+    assert_eq!(for_visitor().await.status, 200);
+    let ranges = ["10.0.0.0/8", "127.0.0.0/8", "192.0.2.0/24"];
+    product.must("PATCH ~", json!({ "settings": { "allowedIpRanges": ranges } })).await;
+    assert_eq!(server.get(&acme, &product.bob.token).await.status, 200);
+    for_visitor().await.expect_error(403, "ip_not_allowed");
+}
+
+#[tokio::test]
 async fn one_request_lists_the_permissions_for_many_resources() {
     let product = Product::new().await;
     let bob = &product.bob;
@@ -158,7 +175,7 @@ async fn an_application_can_demand_the_selection_of_the_only_organization() {
             format!("/ui/continue?redirect_uri=https://shop.example/auth/callback&prompt={prompt}");
         let request = Request::post(path).header("cookie", &cookies);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let fields = format!("formToken=f&organization={organization}");
+        let fields = format!("formToken={FORM_TOKEN}&organization={organization}");
         send(&product.server.app, request, &fields).await.headers.contains_key("refresh")
     };
     assert!(receives_code("", "").await);

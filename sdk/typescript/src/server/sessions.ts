@@ -299,5 +299,6 @@ function isInvalidToken(error: unknown): boolean {
 }
 
 function optionsOf({ ipAddress, supervisor }: Caller): CallOptions {
-  return { supervisor, headers: ipAddress ? { [VISITOR_ADDRESS]: ipAddress } : {} };
+  // Without the header, an IP rule would judge the application's server.
+  return { supervisor, headers: { [VISITOR_ADDRESS]: ipAddress ?? '0.0.0.0' } };
 }

@@ -37,7 +37,7 @@ const COPIED = ['react', 'nextjs', 'express', 'b2b'];
 /** The commands of each example. All listen at the port in `PORT`. */
 const EXAMPLES = {
   react: { build: [VITE, 'build'], start: (port) => ['node', VITE, 'preview', '--host', '127.0.0.1', '--port', port] },
-  nextjs: { build: [NEXT, 'build'], start: () => ['node', NEXT, 'start'] },
+  nextjs: { build: [NEXT, 'build'], start: () => ['node', NEXT, 'start', '--hostname', '127.0.0.1'] },
   express: { start: () => ['node', 'server.js'] },
   b2b: { start: () => ['node', 'server.js'] },
   fastapi: { start: (port) => [PYTHON, '-m', 'uvicorn', 'fastapi_app:app', '--port', port] },

@@ -58,14 +58,12 @@ class RequestHead:
         return mode != "no-cors" and not re.match("image/|audio/|video/|text/css", self.headers.get("accept", ""))
 
     @property
-    def ip_address(self) -> str | None:
+    def ip_address(self) -> str:
         """`client_address` without port and zone.
 
-        Any other text yields `0.0.0.0`: without an address, an IP rule would judge the application's server.
+        Any other value yields `0.0.0.0`: without an address, an IP rule would judge the application's server.
         """
-        if not self.client_address:
-            return None
-        host = re.sub(r"^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$", r"\1\2", self.client_address.strip())
+        host = re.sub(r"^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$", r"\1\2", (self.client_address or "").strip())
         try:
             return str(ipaddress.ip_address(host.partition("%")[0]))
         except ValueError:
