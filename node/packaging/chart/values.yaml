@@ -15,7 +15,7 @@ nodeSettings:
   http:
     public_url: https://id.example.com
     admin_url: http://localhost:3001 # with kubectl port-forward
-    # The addresses of your ingress. Without them, all clients share its address and its rate limits.
+    # The IP ranges of your ingress; required unless acme.enabled is true.
     # trusted_proxies: [10.0.8.0/24]
 
 # The keys of [acme] in cluster.toml. If it is enabled, the service is a load balancer for the ports 443 and 80.

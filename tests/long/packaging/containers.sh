@@ -75,7 +75,7 @@ check_compose_file() {
 # tests/long/chart has the other checks of the chart.
 check_chart() {
   step "the commands and variables of the chart form a cluster"
-  helm template janua "$packaging/chart" --show-only templates/stateful-set.yaml |
+  helm template janua "$packaging/chart" --set 'nodeSettings.http.trusted_proxies={10.0.8.0/24}' --show-only templates/stateful-set.yaml |
     kubectl patch --local --filename - --patch '{}' --output json | jq '.spec.template.spec.containers[0]' >"$work/pod.json"
   for n in 0 1 2; do echo "10.0.0.2$n janua-$n.janua-nodes janua-nodes"; done >"$work/hosts"
   local secret

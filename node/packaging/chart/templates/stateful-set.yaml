@@ -6,6 +6,9 @@
 {{- if and .Values.acme.enabled (not (dig "http" "admin_url" "" .Values.nodeSettings | hasPrefix "http://")) }}
   {{- fail "acme.enabled needs an http:// URL in nodeSettings.http.admin_url, because the probes use no TLS" }}
 {{- end }}
+{{- if not (or .Values.acme.enabled (dig "http" "trusted_proxies" "" .Values.nodeSettings)) }}
+  {{- fail "without acme.enabled, set nodeSettings.http.trusted_proxies to the IP ranges of your ingress: otherwise all clients share its IP address and its rate limits" }}
+{{- end }}
 {{- $files := .Values.filesFrom }}
 {{- if .Values.configuration }}
   {{- $files = append $files (dict "secret" (dict "name" (print .Release.Name "-configuration"))) }}
