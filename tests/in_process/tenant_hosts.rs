@@ -187,7 +187,12 @@ async fn a_former_host_ends_with_its_release_its_reassignment_or_the_erasure() {
     }
     let erasure = bearing(Request::delete("/admin/tenants/acme?purge=true"), &server.operator);
     assert_eq!(send(&server.app, erasure, "").await.status, 200);
-    assert_eq!(status_at("c.example").await, 200);
+    // Only the default tenant remains, and must not receive the passwords of the erased one.
+    for host in ["a.example", "c.example", "d.example"] {
+        assert_eq!(visit(&server, host, "/ui/sign-in").await.status, 421, "{host}");
+        log_in_at(&server, host).await.expect_error(421, "misdirected_request");
+    }
+    assert_eq!(visit(&server, "b.example", "/ui/sign-in").await.status, 200);
 }
 
 #[tokio::test]

@@ -70,10 +70,10 @@ impl<'a> Hosts<'a> {
         cache.as_ref().map(|(table, _)| table.clone()).unwrap_or_default()
     }
 
-    /// True if the cluster has at most one tenant. False also while the replica cannot be read.
-    pub fn has_single_tenant(self) -> bool {
+    /// True if the cluster has never had a second tenant. False also while the replica cannot be read.
+    pub fn has_had_single_tenant(self) -> bool {
         let Ok(records) = self.node.shards.of(TenantNumber::CLUSTER).follow() else { return false };
-        View::new(&records, TenantNumber::CLUSTER).tenant_count().is_ok_and(|count| count <= 1)
+        View::new(&records, TenantNumber::CLUSTER).has_had_single_tenant().unwrap_or(false)
     }
 
     /// True if [`Self::all`] contains each change that has returned before this time.

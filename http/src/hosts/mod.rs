@@ -100,9 +100,9 @@ impl Site {
 
     /// Returns the response for a request to an endpoint that this host must not serve.
     ///
-    /// Invariant: with several tenants, only a known host serves pages, and requests that name no tenant. The visitor of a
-    /// released host, or of a proxy that replaces `Host`, would otherwise send a password to the default tenant, whose
-    /// hook can receive it.
+    /// Invariant: once the cluster has had a second tenant, only a known host serves pages, and requests that name no
+    /// tenant. The visitor of a released host, of an erased tenant, or of a proxy that replaces `Host`, would otherwise send
+    /// a password to the default tenant, whose hook can receive it.
     pub fn refuse_misdirected(
         &self,
         app: &App,
@@ -123,12 +123,12 @@ impl Site {
         is_refused.then(|| Err(Code::MisdirectedRequest.into()))
     }
 
-    /// True if the cluster has several tenants, and the host belongs neither to the cluster nor to one of them.
+    /// True if the cluster has had several tenants, and the host belongs neither to the cluster nor to one of them.
     fn is_unknown(&self, app: &App, request: &RequestHead) -> bool {
         let Ok(runtime) = app.runtime() else { return false };
         self.host.is_none()
             && !is_at_cluster(app, runtime, request)
-            && !Hosts::of(runtime.node()).has_single_tenant()
+            && !Hosts::of(runtime.node()).has_had_single_tenant()
     }
 }
 

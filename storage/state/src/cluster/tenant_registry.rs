@@ -549,6 +549,12 @@ impl View<'_> {
         Ok(self.list(())?.iter().map(|TenantCount(count)| count).sum())
     }
 
+    /// True if the cluster has never had a second tenant. A recovery makes it false, because it may have lost one.
+    pub fn has_had_single_tenant(&self) -> Result<bool, StorageError> {
+        let last = self.get::<LastTenantNumber>(())?;
+        Ok(last.is_none_or(|LastTenantNumber(last)| last <= TenantNumber::DEFAULT))
+    }
+
     /// The count of the tenants in a shard.
     pub fn tenant_count_of(&self, shard: ShardId) -> Result<u32, StorageError> {
         Ok(self.get::<TenantCount>(shard.0.into())?.map_or(0, |TenantCount(count)| count))
