@@ -111,7 +111,7 @@ fn errors_are_printed_as_json_on_request() {
         (&["operator-token", "reset", "--json"], &nowhere),
         (&["cluster", "status", "--json"], &url),
         (&["tenant", "create", "acme", "--json"], &url),
-        (&["audit", "verify", file, "--json"], &[]),
+        (&["audit", "verify", file, "--json"], &["--keys", file]),
     ];
     for (command, more) in commands {
         let output = janua(&[command, more].concat());

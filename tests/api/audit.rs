@@ -58,12 +58,14 @@ async fn an_export_verifies_offline_until_it_is_changed() {
         [(changed, "does not match its hash"), (cut, "the end of the export is missing")]
     {
         std::fs::write(&file, text).expect("a file");
-        let report = verify(&file, &[]);
+        let report = verify(&file, &["--keys", keys.to_str().expect("a path")]);
         assert_eq!(report.status.code(), Some(1));
         let errors = String::from_utf8_lossy(&report.stderr).into_owned();
         assert!(errors.contains(problem), "{errors}");
     }
     std::fs::write(&file, other_key).expect("a file");
+    let unauthenticated = verify(&file, &[]);
+    assert!(!unauthenticated.status.success() && unauthenticated.stdout.is_empty());
     std::fs::write(&keys, r#"{"keys":[{"x":"another"}]}"#).expect("a file");
     let report = verify(&file, &["--keys", keys.to_str().expect("a path")]);
     assert_eq!(report.status.code(), Some(1), "{report:?}");

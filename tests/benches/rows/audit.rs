@@ -34,6 +34,8 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let file = directory.path().join("export");
     let export = export();
     std::fs::write(&file, &export).expect("a file");
+    let keys = serde_json::json!({ "keys": [{ "x": key().public_key() }] });
+    std::fs::write(file.with_extension("keys"), keys.to_string()).expect("a file");
     let mut ratios = Vec::new();
     let mut rates = Vec::new();
     for _ in 0..effort.rounds {
@@ -88,7 +90,7 @@ fn damage(export: &str) -> (u32, u32) {
 
 fn verify(file: &Path) -> Command {
     let mut command = Command::new(program::janua());
-    command.args(["audit", "verify"]).arg(file);
+    command.args(["audit", "verify"]).arg(file).arg("--keys").arg(file.with_extension("keys"));
     command
 }
 
@@ -98,6 +100,10 @@ fn time(command: &mut Command) -> f64 {
     let status = command.stdout(Stdio::null()).status().expect("the command runs");
     assert!(status.success(), "{command:?}");
     begun.elapsed().as_secs_f64()
+}
+
+fn key() -> AuditKey {
+    AuditKey::derive(&Key::new([7; 32])).expect("a key")
 }
 
 /// Creates an export with an event for each of many failed logins.
@@ -144,7 +150,7 @@ fn export() -> String {
         }
     }
     let view = View::new(&records, TENANT);
-    let key = AuditKey::derive(&Key::new([7; 32])).expect("a key");
+    let key = key();
     let line = |head: Head| {
         let head = key.sign(&view, &TenantId::default_tenant(), head, Timestamp::default());
         let line = HeadLine { head: head.expect("a head"), public_key: key.public_key() };

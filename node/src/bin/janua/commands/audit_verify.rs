@@ -31,9 +31,9 @@ pub enum AuditCommand {
 pub struct Verify {
     /// The export
     file: PathBuf,
-    /// Accept only signatures by these keys: the content of /.well-known/audit-keys.json
+    /// The keys that may have signed it: the content of /.well-known/audit-keys.json
     #[arg(long, value_name = "FILE")]
-    keys: Option<PathBuf>,
+    keys: PathBuf,
     /// Print one JSON object instead of text
     #[arg(long)]
     json: bool,
@@ -88,8 +88,9 @@ pub fn run(command: &AuditCommand) -> Result<(), Failure> {
 }
 
 impl Verify {
+    /// Returns at least one key. Without any, a forger could sign an export with a key of his own.
     fn trusted_keys(&self) -> Result<Vec<String>, Failure> {
-        let Some(path) = &self.keys else { return Ok(Vec::new()) };
+        let path = &self.keys;
         let unusable = |problem: &dyn std::fmt::Display| {
             failed(format!("{} cannot be used for --keys: {problem}", path.display()))
         };
