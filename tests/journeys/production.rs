@@ -59,14 +59,14 @@ impl Machine {
         self.command(line).run().await.expect_success().stdout
     }
 
-    /// Runs a line with `janua init`, and adds the listen addresses.
-    async fn init(&self, line: &str, cluster: Ipv4Addr) {
+    /// Prepares a line with `janua init`, and adds the listen addresses.
+    fn init(&self, line: &str, cluster: Ipv4Addr) -> Janua {
         let own = self.ip_address;
         let line = format!(
             "{line} --set http.listen={own}:{HTTPS_PORT} --set http.redirect_listen={own}:{HTTP_PORT} \
              --set cluster.listen={cluster}:{CLUSTER_PORT}"
         );
-        self.run(&line).await;
+        self.command(&line)
     }
 
     async fn serve(&self, line: &str) -> Process {
@@ -153,7 +153,7 @@ async fn start(first: &Machine, authority: &Pebble) -> Process {
     let root = authority.ca_file.display();
     let flags =
         format!("--set acme.directory={url} --set acme.ca_file={root} --set cluster.shards=3");
-    first.init(&format!("{init} {flags}"), ip_address(0)).await;
+    first.init(&format!("{init} {flags}"), ip_address(0)).run().await.expect_success();
     let node = first.serve(&serve).await;
     let [certificates, status] = block(GUIDE, "janua certificate list");
     first.wait_for(&certificates, " valid").await;
@@ -204,11 +204,11 @@ async fn two_commands_start_a_node_that_grows_to_a_cluster_with_two_domains() {
     let mut nodes = vec![hide_console(&first, &authority).await];
     let [invite] = block(CLUSTER_GUIDE, "janua cluster invite");
     let [join, serve] = block(CLUSTER_GUIDE, "janua init --join");
-    let printed = first.run(&invite).await;
-    assert!(printed.starts_with(join.trim_end_matches('…')), "{printed}");
+    let invitation = first.directory.path().join("invitation");
+    fs::write(&invitation, first.run(&invite).await).expect("the file is written");
     for machine in [&second, &third] {
-        let line = format!("{printed} --set http.admin_listen={}:{ADMIN_PORT}", machine.ip_address);
-        machine.init(&line, machine.ip_address).await;
+        let line = format!("{join} --set http.admin_listen={}:{ADMIN_PORT}", machine.ip_address);
+        machine.init(&line, machine.ip_address).reading(&invitation).run().await.expect_success();
         nodes.push(machine.serve(&serve).await);
     }
     let [status] = block(CLUSTER_GUIDE, "janua cluster status");

@@ -169,11 +169,15 @@ async fn one_invitation_adds_two_nodes_with_the_settings_of_the_cluster() {
     let invited = succeed(first, "cluster invite").await;
     assert!(invited.stderr.contains("secrets") && invited.stderr.contains("cluster.listen"));
     let key = |home: &Path| fs::read(home.join("janua.key")).unwrap();
-    succeed(homes[1].path(), invited.stdout.strip_prefix("janua ").unwrap()).await;
-    fs::write(first.join("invitation"), &invited.stdout).unwrap();
-    let piped = janua(homes[2].path(), "init --join -").reading(&first.join("invitation"));
-    piped.run().await.expect_success();
+    let join = async |home: &Path, invitation: &str| {
+        let file = first.join("invitation");
+        fs::write(&file, invitation).unwrap();
+        janua(home, "init --join").reading(&file).run().await.expect_success();
+    };
+    let as_argument = janua(homes[1].path(), "init --join").and(invited.stdout.trim()).run().await;
+    assert_eq!(as_argument.code, Some(2));
     for home in &homes[1..] {
+        join(home.path(), &invited.stdout).await;
         assert!(!home.path().join("data/create-cluster").exists());
         assert_ne!(key(home.path()), key(first));
         assert_eq!(settings(home.path()).await["tokens"], settings(first).await["tokens"]);
@@ -191,7 +195,7 @@ async fn one_invitation_adds_two_nodes_with_the_settings_of_the_cluster() {
     // A later invitation also works after the first node is gone.
     let fourth = tempdir().unwrap();
     let invited = succeed(first, "cluster invite").await.stdout;
-    succeed(fourth.path(), invited.strip_prefix("janua ").unwrap()).await;
+    join(fourth.path(), &invited).await;
     let members = settings(fourth.path()).await["cluster"]["join"].clone();
     assert_eq!(members.as_array().map(Vec::len), Some(3), "{members}");
     // At least two of these requests are forwarded.

@@ -115,13 +115,13 @@ replace_first_node() {
 }
 
 check_three_nodes() {
-  step "two machines join, by an argument and by standard input"
+  step "two machines join by standard input"
   open_cluster_port restored
   create_public_machine second 32
-  enter second "sudo $(invitation restored)"
+  invitation restored | enter second 'sudo janua init --join'
   enable_service second
   create_public_machine third 33
-  invitation restored | enter third 'sudo janua init --join -'
+  invitation restored | enter third 'sudo janua init --join'
   enable_service third
   eventually status_has restored 'healthy: tolerates 1 failure'
   at=32 as_user grace "$url/auth/register"

@@ -1,4 +1,6 @@
-//! `janua cluster invite`: prints the command that configures a further node.
+//! `janua cluster invite`: prints the invitation that configures a further node.
+//!
+//! Invariant: the invitation is no argument of a command. `sudo` logs arguments, and the shell keeps them in its history.
 
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
@@ -21,7 +23,7 @@ const OWN_KEYS: [&str; 6] = [
     "storage.previous_key_",
 ];
 
-/// Prints the command, whose argument contains the settings of this node.
+/// Prints the invitation, which contains the settings of this node.
 pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     let (config, mut given) =
         config::load_given(&settings.inputs()?, false).map_err(Failure::Configuration)?;
@@ -51,18 +53,14 @@ pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
         print_error(&format!("advice: {advice}"));
     }
     print_error(
-        "Run this command on the next machine; with sudo, if it has the package. It contains secrets: keep it private.\n\
-         `janua init --join -` reads it from standard input, which keeps it out of the shell's history.",
+        "On the next machine, run `janua init --join`; with sudo, if it has the package. Paste this invitation when it asks.\n\
+         It contains secrets: keep it private.",
     );
-    let command = format!("janua init --join {text}");
-    let object = json!({ "event": "clusterInvite", "command": command });
-    print_result(as_json, &object, &format!("{command}\n"))
+    let object = json!({ "event": "clusterInvite", "invitation": text });
+    print_result(as_json, &object, &format!("{text}\n"))
 }
 
-/// Returns the settings in that command, or in its argument alone.
+/// Returns the settings in an invitation.
 pub fn parse(text: &str) -> Option<Table> {
-    serde_json::from_slice(
-        &BASE64_URL_SAFE_NO_PAD.decode(text.split_whitespace().next_back()?).ok()?,
-    )
-    .ok()
+    serde_json::from_slice(&BASE64_URL_SAFE_NO_PAD.decode(text.trim()).ok()?).ok()
 }

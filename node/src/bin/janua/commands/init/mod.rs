@@ -4,7 +4,7 @@ mod store;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata, Permissions};
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 use std::net::{IpAddr, SocketAddr, TcpListener, ToSocketAddrs, UdpSocket};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
@@ -49,10 +49,9 @@ pub struct Init {
     /// Store a daily backup there, and the changes every 10 seconds; prints the recovery key. A bucket needs the AWS_ environment variables
     #[arg(long, value_name = "DIRECTORY|s3://BUCKET/FOLDER", value_parser = StoreLocation::parse)]
     backup: Option<StoreLocation>,
-    /// Join an existing cluster, with the text from `janua cluster invite`; `-` reads it from standard input
-    #[arg(long, value_name = "TEXT", num_args = 0..=1, default_missing_value = "-")]
-    #[arg(conflicts_with_all = ["domain", "behind_proxy", "backup"])]
-    join: Option<String>,
+    /// Join an existing cluster; reads the invitation of `janua cluster invite` from standard input
+    #[arg(long, conflicts_with_all = ["domain", "behind_proxy", "backup"])]
+    join: bool,
     /// Any other setting, such as --set cluster.listen=10.0.0.1:7000; can be repeated
     #[arg(long, value_name = "SECTION.KEY=VALUE", value_parser = key_and_value)]
     set: Vec<(String, String)>,
@@ -237,11 +236,8 @@ impl Init {
 
     /// Returns the settings of the new file.
     fn inputs(&self, file: &Path) -> Result<Vec<Input>, Failure> {
-        let mut settings = match &self.join {
-            Some(text) if text == "-" => self.of_invitation(&read_line()?)?,
-            Some(text) => self.of_invitation(text)?,
-            None => Table::new(),
-        };
+        let mut settings =
+            if self.join { self.of_invitation(&read_invitation()?)? } else { Table::new() };
         let mut set = |key: &str, value: &str| drop(settings.insert(key.into(), value.into()));
         if let Some(url) = &self.domain {
             set("http.public_url", url);
@@ -249,7 +245,7 @@ impl Init {
         if self.behind_proxy {
             set("http.listen", "127.0.0.1:3000");
             set("http.trusted_proxies", "127.0.0.1/32,::1/128");
-        } else if self.join.is_none() {
+        } else if !self.join {
             let has_ipv6 = route_to("[2001:db8::1]:443").is_some();
             let all = if has_ipv6 { "[::]" } else { "0.0.0.0" };
             set("http.listen", &format!("{all}:443"));
@@ -282,7 +278,7 @@ impl Init {
 
     /// Returns the settings of the inviting node, with a new name and the addresses of this machine.
     fn of_invitation(&self, text: &str) -> Result<Table, Failure> {
-        let damaged = "--join needs the complete text that `janua cluster invite` has printed";
+        let damaged = "--join needs the complete invitation of `janua cluster invite` on standard input; a terminal cuts a long one, so use a pipe or a file";
         let mut settings = invite::parse(text).ok_or(Failure::Usage(damaged.into()))?;
         settings.insert("node.name".into(), format!("node-{}", hex(&random::<3>())).into());
         let inviter = settings.get("cluster.join").and_then(|members| members.get(0)?.as_str());
@@ -317,7 +313,10 @@ fn route_to(target: &str) -> Option<(IpAddr, SocketAddr)> {
 }
 
 /// Reads the first line of standard input that is not blank.
-fn read_line() -> Result<String, Failure> {
+fn read_invitation() -> Result<String, Failure> {
+    if io::stdin().is_terminal() {
+        print_error("Paste the invitation of `janua cluster invite`, and press Enter:");
+    }
     let line = io::stdin().lines().find(|line| !line.as_ref().is_ok_and(|it| it.trim().is_empty()));
     Ok(line.transpose().map_err(failed)?.unwrap_or_default())
 }
