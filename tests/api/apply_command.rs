@@ -64,6 +64,20 @@ async fn janua_apply_prints_the_plan_or_the_line_of_a_fault_with_its_exit_code()
 }
 
 #[tokio::test]
+async fn a_new_tenant_is_open_for_registration_only_after_its_document_has_applied() {
+    let node = Node::start().await;
+    let refused = ACME.replacen("https:", "", 1);
+    for (tenant, text, code, registration) in
+        [("acme", refused.as_str(), 1, json!("closed")), ("globex", ACME, 0, json!(null))]
+    {
+        let done = apply(&node, &text.replace("acme", tenant), "").run().await;
+        assert_eq!(done.code, Some(code), "{done:?}");
+        let export = Janua::command(["export", "--json", "--tenant", tenant]).against(&node);
+        assert_eq!(export.run().await.json()["settings"]["registration"], registration);
+    }
+}
+
+#[tokio::test]
 async fn a_plan_shows_the_variables_that_are_no_secret_and_no_content_of_an_image() {
     let node = Node::start().await;
     std::fs::write(node.directory().join("logo.png"), PNG).unwrap();

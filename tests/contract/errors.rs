@@ -141,7 +141,7 @@ async fn of_tenants() -> Vec<(u16, String)> {
         met(node.operator(Method::PATCH, "/admin/tenants/default", Some(domain)).await),
         met(group().await),
         met(apply(json!({ "revision": 1 })).await),
-        met(apply(json!({})).await),
+        met(apply(json!({ "revision": 2 })).await),
         met(node.api.login(&alice.email, PASSWORD).await),
         met(answer(default.json(&json!({ "slug": "default" }))).await),
         met(answer(backup).await),

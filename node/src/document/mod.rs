@@ -145,9 +145,20 @@ impl Document {
 
     /// Returns the request that creates the tenant, unless the document has a fault that shows without a tenant. The name
     /// is also the id, so the file determines the issuer.
+    ///
+    /// Invariant: the tenant is created with `registration: closed`. The cluster serves it at once, and it remains if the
+    /// document is refused, so strangers could otherwise register under the default settings.
     pub fn new_tenant(&self, name: &TenantId) -> Result<Value, Vec<Fault>> {
         self.check_form()?;
-        Ok(json!({ "id": name.as_str(), "slug": name.as_str() }))
+        let settings = json!({ "registration": "closed" });
+        Ok(json!({ "id": name.as_str(), "slug": name.as_str(), "settings": settings }))
+    }
+
+    /// Returns the change that gives a new tenant the default `registration` after its first document, unless this sets it.
+    pub fn opening(&self) -> Option<Value> {
+        let is_set =
+            self.resolved.pointer("/settings/registration").is_some_and(|it| !it.is_null());
+        (!is_set).then(|| json!({ "settings": { "registration": null } }))
     }
 
     /// Creates the fault of a field, with its line.

@@ -172,9 +172,8 @@ async fn apply(file: &Path, mount: &Mount) -> Result<Vec<String>, Vec<Fault>> {
     let request = || Request::put(PATH).header("x-tenant-id", tenant.as_str());
     match call(mount, request, Some(&document.resolved)).await {
         Ok(plan) => {
-            if is_new && document.resolved.pointer("/settings/registration").is_none() {
+            if let Some(reset) = document.opening().filter(|_| is_new) {
                 let request = || Request::patch(format!("/admin/tenants/{tenant}"));
-                let reset = json!({ "settings": { "registration": null } });
                 call(mount, request, Some(&reset))
                     .await
                     .map_err(|error| document.faults(&error))?;
@@ -184,16 +183,15 @@ async fn apply(file: &Path, mount: &Mount) -> Result<Vec<String>, Vec<Fault>> {
         Err(error) if error["code"] == "stale_revision" => {
             let reason = error["message"].as_str();
             tracing::warn!(%tenant, reason, "bootstrap.configuration is ignored: a newer revision is applied");
-            Ok(Vec::new())
+            // A lower revision is normal during a rollout. Without one, each later change of the file is ignored too.
+            let warning = "bootstrap.configuration is ignored: it has no `revision`, but an applied document had one";
+            Ok(Vec::from_iter(document.resolved["revision"].is_null().then(|| warning.into())))
         }
         Err(error) => Err(document.faults(&error)),
     }
 }
 
 /// Returns true if this node has created the tenant.
-///
-/// Invariant: the tenant is created with `registration: closed`. Other nodes serve it at once, and it remains
-/// if the document is refused, so strangers could otherwise register under the default settings.
 async fn create_if_missing(
     mount: &Mount,
     tenant: &TenantId,
@@ -204,8 +202,7 @@ async fn create_if_missing(
         if call(mount, || Request::get(path.as_str()), None).await.is_ok() {
             break;
         }
-        let mut new = document.new_tenant(tenant)?;
-        new["settings"] = json!({ "registration": "closed" });
+        let new = document.new_tenant(tenant)?;
         match call(mount, || Request::post("/admin/tenants"), Some(&new)).await {
             Ok(_) => {
                 tracing::info!(%tenant, "the tenant of bootstrap.configuration is created");

@@ -90,6 +90,7 @@ async fn a_document_applies_once_and_a_fault_changes_nothing() {
         (json!({ "source": "other" }), 409, "groups.admins"),
         (json!({ "groups": null, "settings": null }), 409, "groups.admins"),
         (json!({ "revision": 1 }), 409, ""),
+        (json!({ "revision": null }), 409, ""),
         (json!({ "tenant": "acme" }), 403, ""),
         (json!({ "groups": many }), 413, ""),
     ] {

@@ -164,7 +164,7 @@ async fn an_older_document_restores_no_replaced_secret() {
         assert_eq!(plan["changes"][0]["skipped"], true, "{plan}");
         assert_eq!(product.must(DRY_RUN, version("new", 3)).await["changes"], json!([]));
 
-        product.must(FORCE, json!({ "source": section })).await;
+        product.must(FORCE, json!({ "source": section, "revision": 3 })).await;
         product.call(FORCE, version("old", 4)).await.expect_error(400, "validation_error");
         product.must(PUT, version("next", 4)).await;
     }

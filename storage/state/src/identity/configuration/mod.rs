@@ -1,6 +1,7 @@
 //! Configuration documents: the command that applies one, and the rule that protects its resources.
 
 pub(super) mod records;
+mod v3;
 
 use std::collections::BTreeMap;
 
@@ -63,13 +64,20 @@ pub struct ApplyDocument {
 
 impl ApplyDocument {
     /// Rejects a plan that is based on other records than the present ones.
+    ///
+    /// Invariant: a document without a revision is older than each one that has one. Otherwise a node that restarts with an
+    /// old file would undo a stricter document.
     pub fn require_current(&self, view: &View<'_>) -> Result<(), ApplyError> {
-        let stored = view.get::<SourceRevision>(self.source.as_str())?;
-        if let Some((given, SourceRevision(applied))) = self.revision.zip(stored)
-            && given < applied
+        if let Some(SourceRevision(applied)) = view.get(self.source.as_str())?
+            && self.revision < Some(applied)
         {
+            let given = self.revision.unwrap_or_default();
             return Err(Rejection::StaleRevision { given, applied }.into());
         }
+        self.require_planned_records(view)
+    }
+
+    fn require_planned_records(&self, view: &View<'_>) -> Result<(), ApplyError> {
         if view.get::<DocumentCount>(())?.unwrap_or_default() != self.count {
             return Err(Rejection::Stale.into());
         }
@@ -87,7 +95,11 @@ impl Command for ApplyDocument {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        self.require_current(&context.view())?;
+        if context.version()? < 4 {
+            v3::require_current(&self, &context.view())?;
+        } else {
+            self.require_current(&context.view())?;
+        }
         for step in self.steps {
             // An earlier step may have revoked or narrowed the key that acts.
             Authorization::from(context.principal).verify(context)?;

@@ -135,7 +135,15 @@ impl Apply {
         let request = || node.request(Method::POST, "/admin/tenants").json(&new);
         node.data_with_retries::<Value>(idempotent(request)).await?;
         print_error(&format!("Created the tenant {tenant}."));
-        self.send(node, document).await
+        let plan = self.send(node, document).await.inspect_err(|_| {
+            print_error("Its registration stays closed until a file sets `settings.registration`.");
+        })?;
+        if let Some(opening) = document.opening() {
+            let path = format!("/admin/tenants/{tenant}");
+            let request = || node.request(Method::PATCH, &path).json(&opening);
+            node.data_with_retries::<Value>(request).await?;
+        }
+        Ok(plan)
     }
 
     async fn send(

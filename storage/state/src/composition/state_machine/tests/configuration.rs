@@ -53,6 +53,10 @@ fn a_document_applies_completely_and_only_to_the_planned_records() {
     world.must(request(Principal::Operator, &document(0, vec![step.clone()])));
     assert!(world.has_event("tenant.updated") && world.has_event("configuration.applied"));
 
+    let unnumbered = ApplyDocument { revision: None, ..document(1, Vec::new()) };
+    let stale = Rejection::StaleRevision { given: 0, applied: 2 };
+    assert_eq!(world.propose_as(Principal::Operator, unnumbered), Err(stale));
+
     let drift = world.propose_as(Principal::Operator, configure(2, "{}"));
     assert_eq!(drift, Err(Rejection::ManagedBySource("git".into())));
     let expected = Some((record::key::<Tenant>(TENANT, ()), None));
