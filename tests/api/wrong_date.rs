@@ -120,3 +120,23 @@ async fn a_start_in_the_next_year_deletes_no_backup() {
     node.log.wait_for("old backups stay").await;
     assert!(fs::exists(before["file"].as_str().unwrap()).unwrap());
 }
+
+#[tokio::test]
+async fn setting_the_time_back_ends_the_sessions_of_the_wrong_date_and_says_so_first() {
+    let node = Node::with("cluster.shards", 2).with_fault_injection().start().await;
+    restart_ahead(&node, YEAR).await;
+    let alice = node.register("alice").await;
+    let keys = async || node.api.get("/.well-known/jwks.json").await.body["keys"][0]["kid"].take();
+    let former_key = keys().await;
+    restart_ahead(&node, Duration::ZERO).await;
+    let set_time = || Janua::command(["cluster", "set-time"]).against(&node);
+    set_time().run().await.expect_failure(2, "all sessions");
+    assert!(warnings(&node).await.contains("the time of shard"));
+
+    set_time().and("--yes").run().await.expect_success();
+    wait::until("the signing key has ended", async || (keys().await != former_key).then_some(()))
+        .await;
+    let sessions = answer(node.server(Method::GET, &format!("/users/{}/sessions", alice.id))).await;
+    assert_eq!(sessions.expect_ok(200).data()["sessions"], json!([]));
+    node.api.login(&alice.email, &alice.password).await.expect_ok(200);
+}

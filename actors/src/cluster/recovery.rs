@@ -1,5 +1,5 @@
 //! Work after a restore or a recovery: the epoch change of the tenants of each shard, and the reindexing of the tenant registry.
-//! The records contain the progress of both, so any later leader continues them.
+//! It also signs the tenants out after a correction of the time. The records contain the progress of each, so any later leader continues them.
 
 use std::sync::Arc;
 
@@ -12,6 +12,7 @@ use janua_base::records::Records;
 use janua_state::cluster::copies::{Content, Correction, Inventories, TenantCopy};
 use janua_state::cluster::recovery::{EndReindex, IndexTenant, PendingReindex, Reinstate};
 use janua_state::cluster::tenant_registry::{Locate, TenantRegistryEntry, Unpublish};
+use janua_state::cluster::{ContinueSignOut, PendingSignOut};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
 use janua_state::identity::tenants::{
@@ -35,6 +36,7 @@ const AT_ONCE: u32 = 500;
 #[derive(Default)]
 pub(crate) struct RecoveryJobs {
     epoch_changes: Mutex<()>,
+    sign_outs: Mutex<()>,
     reindex: Mutex<()>,
 }
 
@@ -57,6 +59,13 @@ impl RecoveryJobs {
                 .collect();
             for error in join_all(changes).await.into_iter().filter_map(Result::err) {
                 tracing::warn!(%error, "the epoch change of a recovered shard will be continued");
+            }
+        }
+        if let Ok(_running) = self.sign_outs.try_lock() {
+            let led = node.shards.iter().filter(|shard| shard.is_leader());
+            let sign_outs: Vec<_> = led.map(|shard| recovery.sign_out(shard)).collect();
+            for error in join_all(sign_outs).await.into_iter().filter_map(Result::err) {
+                tracing::info!(%error, "the sign-out of all tenants will be continued");
             }
         }
         if node.shards.of(TenantNumber::CLUSTER).is_leader()
@@ -97,6 +106,22 @@ impl<'a> Recovery<'a> {
             while let some @ 1.. = self.node.propose_in(shard, number, &step).await? {
                 ended += u64::from(some);
             }
+        }
+    }
+
+    /// Completes the sign-out of the tenants in a shard that this node leads.
+    async fn sign_out(self, shard: &ShardHandle) -> Result<(), RequestError> {
+        loop {
+            let Some(PendingSignOut(number)) = PendingSignOut::load(&shard.follow()?)? else {
+                return Ok(());
+            };
+            let tenant = View::new(&shard.follow()?, number).tenant()?;
+            let key = match tenant {
+                Some(tenant) => Some(self.next_signing_key(&tenant).await?),
+                None => None,
+            };
+            let step = ContinueSignOut { tenant: number, key };
+            while !self.node.propose_in(shard, TenantNumber::CLUSTER, &step).await? {}
         }
     }
 

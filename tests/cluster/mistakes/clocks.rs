@@ -85,7 +85,7 @@ async fn clocks_that_jump_by_weeks_stop_no_cluster() {
     let warnings = first.api.get("/health/ready").await.text;
     assert!(warnings.contains("janua cluster set-time"), "{warnings}");
     wait::until("the time is set", async || {
-        let set = Janua::command(["cluster", "set-time"]).against(first).run().await;
+        let set = Janua::command(["cluster", "set-time", "--yes"]).against(first).run().await;
         (set.code == Some(0)).then_some(())
     })
     .await;

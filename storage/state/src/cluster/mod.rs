@@ -19,6 +19,7 @@ pub mod recovery;
 pub mod restores;
 mod settings;
 mod shard_time;
+mod sign_out;
 pub mod tenant_registry;
 
 pub use deliveries::{DeliveryPause, PauseDeliveries, ResumeDeliveries};
@@ -44,6 +45,7 @@ use self::recovery::{
     SkippedNodes, Vacate,
 };
 pub use self::shard_time::ShardTime;
+pub use self::sign_out::{ContinueSignOut, PendingSignOut};
 use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command, ImpersonalReply, Rejection};
 use crate::frame::context::ApplyContext;
@@ -73,6 +75,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<SetPlacement>(),
         CommandType::of::<SetShardMap>(),
         CommandType::of::<SetTime>(),
+        CommandType::of::<ContinueSignOut>(),
         CommandType::of::<RecordMaintenance>(),
         CommandType::of::<PauseDeliveries>(),
         CommandType::of::<ResumeDeliveries>(),
@@ -89,6 +92,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<DeliveryPause>(),
         RecordType::of::<SkippedNodes>(),
         RecordType::of::<PendingReindex>(),
+        RecordType::of::<PendingSignOut>(),
     ],
     events: events::ALL,
     ..Capability::EMPTY

@@ -12,8 +12,8 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_base::version::required_by;
 
-use crate::cluster::ShardTime;
 use crate::cluster::recovery::must_wait_for_epoch_change;
+use crate::cluster::{PendingSignOut, ShardTime};
 use crate::frame::authorization::{Authorization, Principal};
 use crate::frame::command::{ApplyError, Class, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::frame::context::ApplyContext;
@@ -194,6 +194,7 @@ fn run(
     }
     let reply = command_type.apply(context, &command.content)?;
     configuration::reject_drift(context, command_type)?;
+    super::pending_changes::end(context)?;
     context.update_users()?;
     let usage = Usage::count(context)?;
     context.require_entry_size(&reply.content)?;
@@ -237,6 +238,7 @@ fn advance_time(
     let time = last.after(proposal);
     if time != last {
         transaction.put(ShardTime::key(), time.encode()?);
+        PendingSignOut::begin_if_set_back(transaction, last.now, time.now)?;
         transaction.accept();
     }
     Ok(time.now)

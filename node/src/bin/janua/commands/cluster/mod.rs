@@ -34,6 +34,9 @@ use crate::remote::{Options, Remote};
 use crate::reply::{Done, Reply};
 use crate::table::{aligned, text};
 
+const SIGN_OUT_NOTICE: &str = "if the cluster's time goes back by more than an hour, all sessions, single-use links and \
+    signing keys end, because they would stay valid for too long. Nothing was changed: repeat the command with --yes";
+
 /// `janua cluster …`
 #[derive(Debug, Subcommand)]
 pub enum ClusterCommand {
@@ -77,12 +80,18 @@ pub enum ClusterCommand {
     },
     /// Allow this node to create a new cluster, once; not needed if its public URL and cluster port are on loopback
     Init(LocalOptions),
-    /// Print the command to run on a new node so that it joins this cluster; it contains secrets
+    /// Print the invitation with which `janua init --join` adds a node to this cluster; it contains secrets
     Invite(LocalOptions),
     /// Print the secret that a new node needs to join, from the data directory of a member
     Secret(LocalOptions),
     /// Reset the cluster's time to the clocks of the nodes; run it after you have corrected a wrong clock, or to confirm the date after a long stop
-    SetTime(Options),
+    SetTime {
+        /// Set the time; going back by more than an hour signs all users out
+        #[arg(long)]
+        yes: bool,
+        #[command(flatten)]
+        options: Options,
+    },
     /// Resume webhooks, mail, backups and erasures, which are paused after a restore
     Resume(Options),
     /// Restore service after permanently lost nodes have left shards without a quorum; run it on a remaining node
@@ -121,7 +130,8 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
         ClusterCommand::Init(it) => founding::run(&it.settings, it.json),
         ClusterCommand::Invite(it) => invite::run(&it.settings, it.json),
         ClusterCommand::Secret(it) => print_secret(&it.settings, it.json),
-        ClusterCommand::SetTime(options) => post(options, "/admin/cluster/time"),
+        ClusterCommand::SetTime { yes: false, .. } => Err(Failure::Usage(SIGN_OUT_NOTICE.into())),
+        ClusterCommand::SetTime { options, .. } => post(options, "/admin/cluster/time"),
         ClusterCommand::Recover(command) => recover::run(command),
         ClusterCommand::Repair(command) => repair::run(command),
     }

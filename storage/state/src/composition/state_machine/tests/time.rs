@@ -1,7 +1,7 @@
 //! Commands of a shard whose time was wrong.
 
 use super::*;
-use crate::cluster::{SetTime, ShardTime};
+use crate::cluster::{ContinueSignOut, PendingSignOut, SetTime, ShardTime};
 use crate::frame::idempotency::Retention;
 
 impl World {
@@ -94,4 +94,23 @@ fn a_refresh_token_that_was_used_under_a_wrong_time_has_no_grace_period_afterwar
     world.now = START;
     world.set_time();
     assert_eq!(world.refresh(1, 3).map(|refreshed| refreshed.salt), Ok([3; 32]));
+}
+
+#[test]
+fn only_a_large_correction_of_the_time_signs_the_tenants_out() {
+    for (error, sign_outs) in [(Duration::from_secs(59 * 60), 0), (24 * DAY, 1)] {
+        let mut world = World::new();
+        world.must(request(Principal::System, &super::remaining_commands::create_tenant()));
+        world.advance(error);
+        world.register(1).expect("a session");
+        world.set_time();
+        while let Some(PendingSignOut(tenant)) =
+            PendingSignOut::load(&world.records).expect("no fault")
+        {
+            let step = ContinueSignOut { tenant, key: Some(super::remaining_commands::key(2)) };
+            assert_eq!(world.propose_for(TenantNumber::CLUSTER, step), Ok(true));
+        }
+        assert_eq!(world.count_events("tenant.signed_out"), sign_outs);
+        assert_eq!(world.refresh(1, 2).is_ok(), sign_outs == 0);
+    }
 }
