@@ -4,7 +4,7 @@
 use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Duration;
-use std::{io, process, thread};
+use std::{fs, io, process, thread};
 
 use janua::config::Config;
 use janua_base::task;
@@ -27,8 +27,18 @@ pub type Stop = watch::Receiver<bool>;
 pub struct Signals(Vec<Signal>);
 
 impl Signals {
+    /// Starts watching the signals that end a command, including the hangup of a closed terminal.
+    pub fn watch_ending() -> Result<Self, Failure> {
+        let mut kinds = vec![SignalKind::terminate(), SignalKind::interrupt(), SignalKind::quit()];
+        // Under `nohup`, the command must outlast its terminal.
+        if !ignores_hangup() {
+            kinds.push(SignalKind::hangup());
+        }
+        Self::watch(&kinds)
+    }
+
     /// Starts watching signals on the current runtime.
-    pub fn watch(kinds: &[SignalKind]) -> Result<Self, Failure> {
+    fn watch(kinds: &[SignalKind]) -> Result<Self, Failure> {
         kinds.iter().map(|kind| watch_signal(*kind)).collect::<Result<_, _>>().map(Self)
     }
 
@@ -40,6 +50,13 @@ impl Signals {
         })
         .await;
     }
+}
+
+/// True if Linux reports that the process ignores SIGHUP, the lowest bit of its mask.
+fn ignores_hangup() -> bool {
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.is_some_and(|mask| u128::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 == 1))
 }
 
 /// Watches SIGTERM and SIGINT on the current runtime.

@@ -15,7 +15,6 @@ mod workload;
 use std::time::Duration;
 
 use clap::{Args, value_parser};
-use tokio::signal::unix::SignalKind;
 
 use self::display::Display;
 use self::runner::Runner;
@@ -54,14 +53,10 @@ pub struct Demo {
     json: bool,
 }
 
-/// Signals that end the demo, including the hangup of a closed terminal.
-const ENDING: [fn() -> SignalKind; 4] =
-    [SignalKind::terminate, SignalKind::interrupt, SignalKind::hangup, SignalKind::quit];
-
 /// Runs the demo.
 pub fn run(command: &Demo) -> Result<(), Failure> {
     block_on(async {
-        let mut signals = Signals::watch(&ENDING.map(|kind| kind()))?;
+        let mut signals = Signals::watch_ending()?;
         let mut display = Display::open(command.json)?;
         let mut runner = Runner::start(command)?;
         let result = tokio::select! {

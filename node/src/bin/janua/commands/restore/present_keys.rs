@@ -16,7 +16,7 @@ use janua_state::identity::single_sign_on::{Connection, Protocol};
 use janua_storage::restore::RestorePoint;
 use janua_storage::restore::tenant::{Selection, read_tenant};
 
-use super::tenant::temporary;
+use super::tenant::{remove_on_interruption, temporary};
 use crate::commands::backup::save_tenant;
 use crate::failure::{Failure, failed};
 use crate::remote::OperatorClient;
@@ -44,6 +44,7 @@ impl PresentKeys {
     ) -> Result<Self, Failure> {
         let directory = tempfile::tempdir().map_err(temporary)?;
         let scratch = directory.path();
+        remove_on_interruption(scratch.into())?;
         let file = saved.map_or_else(|| scratch.join("present"), Path::to_path_buf);
         if saved.is_none() {
             save_tenant(node, tenant, recovery_key, &file).await?;

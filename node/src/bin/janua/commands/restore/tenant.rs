@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use base64::Engine;
@@ -28,7 +29,6 @@ use janua_storage::restore::{ArchiveSummary, RestorePoint, exact};
 use reqwest::{Method, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tokio::signal::unix::SignalKind;
 use tokio::time::{Instant, sleep};
 
 use super::key_change::KeyChange;
@@ -435,13 +435,18 @@ fn new_slug(text: &str) -> Result<TenantId, &'static str> {
     text.parse().map_err(|_| "must have only lower-case letters, digits and hyphens")
 }
 
-/// Ends the command on SIGINT or SIGTERM. The directory has the unencrypted records of all tenants, and must not remain.
+/// Ends the command on a signal. The directory has the unencrypted records of all tenants, and must not remain.
 pub fn remove_on_interruption(directory: PathBuf) -> Result<(), Failure> {
-    let mut signals = Signals::watch(&[SignalKind::interrupt(), SignalKind::terminate()])?;
+    // The first watcher that ends the process must remove the directories of all.
+    static DIRECTORIES: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+    DIRECTORIES.lock().unwrap_or_else(PoisonError::into_inner).push(directory);
+    let mut signals = Signals::watch_ending()?;
     let watch = task::named("signals").spawn(async move {
         signals.next().await;
-        // The command may add a file meanwhile.
-        let _removed = (0..10).any(|_| fs::remove_dir_all(&directory).is_ok());
+        for directory in DIRECTORIES.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+            // The command may add a file meanwhile.
+            let _removed = (0..10).any(|_| fs::remove_dir_all(directory).is_ok());
+        }
         print_error("interrupted; run the command again to complete it");
         process::exit(130);
     });
