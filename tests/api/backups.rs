@@ -219,4 +219,10 @@ async fn a_recovery_key_in_place_of_its_file_is_not_quoted() {
     let refused = restore.and("--recovery-key-file").and(&backup.key).run().await;
     let text = refused.stdout + &refused.stderr;
     assert!(text.contains("takes a path") && !text.contains(&backup.key), "{text}");
+
+    let mistyped = &backup.key[1..];
+    let restore = backup.restore(&node.directory().join("restored"));
+    let refused = restore.and("--recovery-key-file").and(mistyped).run().await;
+    let text = refused.stdout + &refused.stderr;
+    assert!(text.contains("cannot be read") && !text.contains(mistyped), "{text}");
 }

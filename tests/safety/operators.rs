@@ -222,10 +222,11 @@ async fn a_node_without_ca_certificates_starts_with_a_warning() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn a_misspelled_variable_is_reported() {
-    let node =
-        Node::prepare().with_variable("JANUA_CLUSTER_SECRET", "0123456789abcdef").start().await;
-    assert!(node.log.text().contains("JANUA_CLUSTER__SECRET"), "{}", node.log.text());
+async fn a_misspelled_variable_prevents_the_start() {
+    let directory = tempfile::tempdir().unwrap();
+    let serve = Janua::command(["serve", "--listen=127.0.0.1:0"]).within(directory.path());
+    let refused = serve.with("JANUA_CLUSTER_SECRET", "0123456789abcdef").run().await;
+    refused.expect_failure(2, "JANUA_CLUSTER__SECRET");
 }
 
 /// Creates a directory of the service in a directory of root.

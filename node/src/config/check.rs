@@ -1,6 +1,5 @@
 //! Checks of several keys together, checks of special formats, and start-up warnings.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -19,7 +18,7 @@ use tracing_subscriber::EnvFilter;
 use url::Url;
 
 use super::layers::Layers;
-use super::{Acme, Config, Input, Secret, WebUrl, backup};
+use super::{Acme, Config, Secret, WebUrl, backup};
 use crate::serve::data_dir;
 
 /// Minimum length of a secret, in characters.
@@ -314,21 +313,8 @@ fn expired_certificate(config: &Config) -> Option<String> {
     has_expired.then(|| format!("http.tls_certificate ({}) has expired", certificate.display()))
 }
 
-/// Returns a warning for each variable that has one underscore between section and key.
-fn misspelled_variables(variables: &[(String, String)]) -> Vec<String> {
-    let keys: BTreeMap<String, String> = Layers::new()
-        .keys()
-        .map(|key| (key.replace('.', "_"), key.replace('.', "__").to_uppercase()))
-        .collect();
-    let warning = |(name, _): &(String, String)| {
-        let meant = keys.get(&name.strip_prefix("JANUA_")?.to_lowercase())?;
-        Some(format!("{name} has no effect: the variable is JANUA_{meant}, with two underscores"))
-    };
-    variables.iter().filter_map(warning).collect()
-}
-
 /// Returns warnings about settings that are valid but risky.
-pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
+pub fn warnings(config: &Config) -> Vec<String> {
     let mut warnings = Vec::new();
     let port = config.http.listen.port();
     if config.http.public_url.as_str() == "http://localhost:3000" && ![0, 3000].contains(&port) {
@@ -356,11 +342,6 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
     }
     warnings.extend(backup::warning(config));
     warnings.extend(expired_certificate(config));
-    for input in inputs {
-        if let Input::Variables(variables) = input {
-            warnings.extend(misspelled_variables(variables));
-        }
-    }
     if let Some(file) = &config.geoip.database
         && let Err(error) = File::open(file)
     {
@@ -416,17 +397,4 @@ pub fn member_advice(config: &Config) -> Option<String> {
             config.node.name
         )
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_variable_with_one_underscore_is_reported() {
-        let names = ["JANUA_CLUSTER_SECRET", "JANUA_CLUSTER__SECRET", "JANUA_URL", "PATH"];
-        let warnings = misspelled_variables(&names.map(|name| (name.into(), String::new())));
-        assert_eq!(warnings.len(), 1, "{warnings:?}");
-        assert!(warnings[0].contains("JANUA_CLUSTER__SECRET"), "{warnings:?}");
-    }
 }

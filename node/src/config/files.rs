@@ -35,8 +35,13 @@ pub fn check(config: &Config, layers: &mut Layers) {
     }
     if let (Some(certificate), Some(key)) = (&config.http.tls_certificate, &config.http.tls_key) {
         let files = TlsFiles { certificate: certificate.clone(), key: key.clone() };
-        let checked = check_tls(&files).map_err(|error| error.to_string());
-        require("http.tls_certificate", checked);
+        let paths = [("http.tls_certificate", certificate), ("http.tls_key", key)];
+        if paths.iter().all(|(_, file)| file.exists()) {
+            require("http.tls_certificate", check_tls(&files).map_err(|error| error.to_string()));
+        }
+        for (key, file) in paths.into_iter().filter(|(_, file)| !file.exists()) {
+            require(key, read(file).map(drop));
+        }
     }
     if let Some(file) = &config.mail.smtp_ca {
         let trusted = read(file).and_then(|pem| match &config.mail.smtp_url {
@@ -85,9 +90,17 @@ fn is_pipe(file: &Path) -> bool {
     fs::metadata(file).is_ok_and(|found| found.file_type().is_fifo())
 }
 
+/// Reads a file that may contain a secret.
+///
+/// Invariant: an error quotes only the path of an existing file. Any other value may be the secret itself, given in
+/// place of its path.
 fn read(file: &Path) -> Result<Vec<u8>, String> {
     fs::read(file).map_err(|error| {
-        let problem = format!("{} cannot be read: {error}", file.display());
+        let problem = if file.exists() {
+            format!("{} cannot be read: {error}", file.display())
+        } else {
+            format!("the file cannot be read: {error}; the value must be a path, not a secret")
+        };
         if error.kind() != ErrorKind::PermissionDenied {
             return problem;
         }

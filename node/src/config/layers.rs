@@ -88,14 +88,30 @@ impl Layers {
     }
 
     /// Adds the `JANUA_SECTION__KEY` variables. Variables without `__` belong to other commands.
+    ///
+    /// Invariant: a key with single underscores is an error, or the node would start without its encryption key or its
+    /// configuration document. Other names pass, because Kubernetes sets some for each service, such as `JANUA_HTTP_PORT`.
     pub fn add_environment(&mut self, variables: impl Iterator<Item = (String, String)>) {
         for (name, value) in variables {
-            let Some(path) = name.strip_prefix("JANUA_").filter(|path| path.contains("__")) else {
-                continue;
-            };
-            let key = path.replace("__", ".").to_lowercase();
-            self.add_text(&key, &value, Source::Variable(name));
+            let Some(path) = name.strip_prefix("JANUA_").map(str::to_lowercase) else { continue };
+            if path.contains("__") {
+                self.add_text(&path.replace("__", "."), &value, Source::Variable(name));
+            } else if let Some(key) = self.key_with_single_underscores(&path) {
+                let meant = key.replace('.', "__").to_uppercase();
+                let message = format!("the variable is JANUA_{meant}, with two underscores");
+                self.problems.push(Problem::new(key, &Source::Variable(name), message));
+            }
         }
+    }
+
+    /// Returns the key that a path such as `storage_key_file` spells.
+    fn key_with_single_underscores(&self, path: &str) -> Option<String> {
+        let of_provider = |key: &&str| {
+            let name = path.strip_prefix("oauth_")?.strip_suffix(*key)?.strip_suffix('_')?;
+            Some(format!("oauth.{name}.{key}"))
+        };
+        let known = self.keys().find(|key| key.replace('.', "_") == path);
+        known.cloned().or_else(|| OAUTH_KEYS.iter().find_map(of_provider))
     }
 
     /// Adds one value in text form.
@@ -248,7 +264,8 @@ fn restricts_access(key: &str) -> bool {
 
 fn invalid_value<T: Setting>(value: &Value) -> String {
     let allowed = T::allowed();
-    if T::SECRET {
+    // A URL may contain a password.
+    if T::SECRET || value.to_string().contains('@') {
         return format!("must be {allowed}");
     }
     format!("{value} is not allowed: it must be {allowed}")

@@ -182,7 +182,7 @@ fn networks_and_the_proxy_are_checked_without_showing_a_password() {
     ];
     let config = load_text("", &variables, &[]).unwrap();
     assert!(!format!("{config:?} {}", serde_json::json!(config)).contains("hidden"));
-    assert!(warnings(&config, &[]).iter().any(|warning| warning.contains("169.254.169.254")));
+    assert!(warnings(&config).iter().any(|warning| warning.contains("169.254.169.254")));
 }
 
 #[test]
@@ -379,7 +379,7 @@ fn a_file_that_cannot_be_read_is_named() {
 
 #[test]
 fn start_up_warns_about_a_wrong_url_and_an_unencrypted_key() {
-    let warnings = warnings(&defaults(), &[]);
+    let warnings = warnings(&defaults());
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(warnings[0].contains("the cluster key is stored unencrypted"));
     let moved = load_text(
@@ -388,13 +388,13 @@ fn start_up_warns_about_a_wrong_url_and_an_unencrypted_key() {
         &[],
     )
     .unwrap();
-    assert!(super::warnings(&moved, &[])[0].ends_with("--public-url http://localhost:4000"));
+    assert!(super::warnings(&moved)[0].ends_with("--public-url http://localhost:4000"));
     let joining = "[http]\nlisten = \"127.0.0.1:4000\"\n[cluster]\njoin = [\"a:7000\"]";
-    assert!(super::warnings(&load_text(joining, &[], &[]).unwrap(), &[])[0].contains("first node"));
+    assert!(super::warnings(&load_text(joining, &[], &[]).unwrap())[0].contains("first node"));
     let closed = "[http]\npublic_url = \"https://id.example.com\"\n\
                   [storage]\nkey_file = \"/etc/janua.key\"\n\
                   [mail]\nsmtp_url = \"smtps://mail.example.com\"\n";
-    assert!(super::warnings(&load_text(closed, &[], &[]).unwrap(), &[]).is_empty());
+    assert!(super::warnings(&load_text(closed, &[], &[]).unwrap()).is_empty());
 }
 
 #[test]
@@ -427,4 +427,48 @@ fn a_schedule_of_backups_has_one_usable_place() {
 fn a_host_that_is_no_mail_domain_needs_no_sender() {
     let config = load_text("[http]\npublic_url = 'http://janua_auth:3000'", &[], &[]);
     assert_eq!(config.expect("a configuration").sender(), "Janua <no-reply@localhost>");
+}
+
+#[test]
+fn a_key_with_single_underscores_is_an_error_but_no_variable_of_kubernetes() {
+    for (name, meant) in [
+        ("JANUA_STORAGE_KEY_SECRET", "JANUA_STORAGE__KEY_SECRET"),
+        ("JANUA_BOOTSTRAP_CONFIGURATION", "JANUA_BOOTSTRAP__CONFIGURATION"),
+        ("JANUA_OAUTH_MY_IDP_ISSUER", "JANUA_OAUTH__MY_IDP__ISSUER"),
+    ] {
+        let problem = load_text("", &[(name, "hush")], &[]).unwrap_err()[0].to_string();
+        assert!(problem.contains(meant) && !problem.contains("hush"), "{problem}");
+    }
+    let keys = Vec::from_iter(Layers::new().keys().cloned());
+    let sections = keys.iter().filter_map(|key| key.split('.').next()).chain(["oauth"]);
+    for service in sections.map(str::to_uppercase) {
+        for ending in ["PORT", "SERVICE_HOST", "SERVICE_PORT", "PORT_3000_TCP_ADDR"] {
+            let name = format!("JANUA_{service}_{ending}");
+            assert!(load_text("", &[(&name, "1"), ("JANUA_URL", "1")], &[]).is_ok(), "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_secret_in_place_of_a_path_or_in_a_url_is_not_quoted() {
+    let secret = "MIGHAgEAMBMGByqGSM49/hush+AgEGCCqGSM49AwEHBG0wawIBAQQg";
+    let short = tempfile::NamedTempFile::new().unwrap();
+    let path = short.path().to_str().unwrap();
+    let problems = |settings: &[(&str, &str)]| {
+        let input =
+            |&(key, value): &(&str, &str)| Input::Value(Source::Code, key.into(), value.into());
+        format!("{:?}", load_to_serve(&Vec::from_iter(settings.iter().map(input))).unwrap_err())
+    };
+    for settings in [
+        &[("storage.key_file", secret)][..],
+        &[("storage.previous_key_file", secret)],
+        &[("http.tls_key", secret), ("http.tls_certificate", path)],
+        &[("http.tls_certificate", secret), ("http.tls_key", path)],
+        &[("backup.web_identity_token_file", secret)],
+        &[("backup.endpoint", "https://user:hush@s3.example")],
+    ] {
+        let text = problems(settings);
+        assert!(text.contains(settings[0].0) && !text.contains("hush"), "{text}");
+    }
+    assert!(problems(&[("storage.key_file", path)]).contains(path));
 }

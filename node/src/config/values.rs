@@ -39,7 +39,7 @@ impl Setting for String {
     }
 }
 
-/// A key is easily given in place of its path. It is refused here, because each message about the file would quote it.
+/// A key is easily given in place of its path. One in PEM is refused here, and `files::read` quotes no other.
 impl Setting for PathBuf {
     const PATH: bool = true;
     const SECRET: bool = true;

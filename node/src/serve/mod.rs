@@ -51,7 +51,7 @@ use self::monitoring::Monitoring;
 use self::ports::{Port, Ports};
 pub(crate) use self::running::Running;
 use crate::builder::Builder;
-use crate::config::{self, Config, Input};
+use crate::config::{self, Config};
 use crate::error::{Error, failed};
 use crate::node::Node;
 
@@ -93,7 +93,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
     settings.local_token = Some(token.hash());
     let shards = Arc::new(OnceLock::new());
     let capabilities = capabilities(&builder);
-    let monitoring = Monitoring::new(&config, &clock, builder.metrics);
+    let monitoring = Monitoring::new(&config, &clock, builder.metrics, builder.secrets_file);
     let app = App::new(settings, monitoring.services(&shards), capabilities).map_err(failed)?;
 
     // The server reports liveness from here on.
@@ -106,7 +106,7 @@ pub(crate) async fn start(builder: Builder, config: Config, ports: Ports) -> Res
         server.listen(port.register()?, Listener::Metrics);
     }
     crate::migration::before_start(&config.node.data_dir).await?;
-    let claim = claim(&config, &builder.inputs, builder.dev_server_token.is_some())?;
+    let claim = claim(&config, builder.dev_server_token.is_some())?;
     let access = ports.local.as_ref().map(|port| LocalAccess { port: port.address.port(), token });
     if let Some(port) = ports.local {
         server.listen(port.register()?, Listener::Local);
@@ -162,7 +162,7 @@ fn capabilities(builder: &Builder) -> Vec<Capability> {
 }
 
 /// Locks the data directory, and creates it if it is missing.
-fn claim(config: &Config, inputs: &[Input], is_dev_server: bool) -> Result<Claim, Error> {
+fn claim(config: &Config, is_dev_server: bool) -> Result<Claim, Error> {
     let directory = &config.node.data_dir;
     if !is_dev_server && data_dir::is_dev_server(directory) {
         let directory = directory.display();
@@ -173,7 +173,7 @@ fn claim(config: &Config, inputs: &[Input], is_dev_server: bool) -> Result<Claim
     data_dir::make_private(directory)?;
     let claim = Claim::take(&RealDisk, directory).map_err(failed)?;
     // Warnings are logged only now, so that an earlier failure prints nothing but its error.
-    for warning in config::warnings(config, inputs) {
+    for warning in config::warnings(config) {
         tracing::warn!("{warning}");
     }
     if directory.join(data_dir::INCOMPLETE).exists() {

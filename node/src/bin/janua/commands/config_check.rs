@@ -24,7 +24,7 @@ pub fn run(settings: &Settings, json: bool) -> Result<(), Failure> {
     }
     let file = file.map(|file| file.display().to_string());
     let warnings = |config: &Config| {
-        let mut warnings = [config::warnings(config, &inputs), check_document(config)].concat();
+        let mut warnings = [config::warnings(config), check_document(config)].concat();
         warnings.extend(check_backup_directory(config));
         warnings
     };

@@ -77,7 +77,7 @@ impl Backup {
 #[derive(Debug, Args)]
 pub struct KeySource {
     /// A file with the recovery key (jrk_…); you can also put the key in JANUA_RECOVERY_KEY
-    #[arg(long, value_name = "FILE", env = "JANUA_RECOVERY_KEY_FILE")]
+    #[arg(long, value_name = "FILE", env = "JANUA_RECOVERY_KEY_FILE", hide_env_values = true)]
     pub recovery_key_file: Option<PathBuf>,
 }
 
@@ -97,7 +97,8 @@ impl KeySource {
             }
             Some(path) => {
                 let text = fs::read_to_string(path).map_err(|error| {
-                    failed(format!("recovery key {} cannot be read: {error}", path.display()))
+                    // The value may be a mistyped key.
+                    failed(format!("the file of --recovery-key-file cannot be read: {error}"))
                 })?;
                 (text, path.display().to_string())
             }
