@@ -49,6 +49,7 @@ pub struct Builder {
     pub(crate) listens: bool,
     pub(crate) replaces: bool,
     pub(crate) metrics: Option<RenderMetrics>,
+    pub(crate) secrets_file: Option<PathBuf>,
     pub(crate) hooks: Handlers,
     pub(crate) dev_server_token: Option<SecretHash>,
     pub(crate) has_sample_figures: bool,
@@ -188,8 +189,9 @@ impl Builder {
     /// ```
     /// use janua::hooks::{Point, Response};
     ///
-    /// let builder = janua::Node::builder().hook(Point::Registration, |request| async move {
-    ///     let is_staff = request.user.email.as_ref().is_some_and(|email| email.ends_with("@example.com"));
+    /// let builder = janua::Node::builder().hook(Point::Login, |request| async move {
+    ///     let user = request.user;
+    ///     let is_staff = user.email_verified && user.email.is_some_and(|email| email.ends_with("@example.com"));
     ///     Ok(if is_staff { Response::allow() } else { Response::deny("Only for our staff") })
     /// });
     /// ```
@@ -249,6 +251,12 @@ impl Builder {
     #[doc(hidden)]
     pub fn dev_server(self, token: SecretHash, has_sample_figures: bool) -> Self {
         Self { dev_server_token: Some(token), has_sample_figures, is_outbox_read: true, ..self }
+    }
+
+    /// Names the file to which the program writes generated keys. The status reports a recovery key in it.
+    #[doc(hidden)]
+    pub fn secrets_file(self, secrets_file: Option<PathBuf>) -> Self {
+        Self { secrets_file, ..self }
     }
 
     /// First step of `start`. The program sets up its log before the next one.

@@ -112,10 +112,11 @@ impl Node {
             if !recovery_key::is_missing(&runtime).await {
                 return None;
             }
-            let created = recovery_key::create(&runtime).await;
-            created
-                .inspect_err(|error| tracing::error!(%error, "no recovery key was created"))
-                .ok()?
+            let key = RecoveryKey::generate();
+            let stored = recovery_key::store(&runtime, &key).await;
+            let stored =
+                stored.inspect_err(|error| tracing::error!(%error, "no recovery key was created"));
+            stored.ok()?.then_some(key)
         });
         let task = task::named("recovery key").spawn(creation);
         self.recovery_key = async { task.await.ok()?? }.boxed().shared();

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 
-use janua_tests::command::{Done, Janua};
+use janua_tests::command::{Backup, Done, Janua};
 use janua_tests::node::answer;
 use janua_tests::setup::OPERATOR;
 use janua_tests::small_disk::SmallDisk;
@@ -69,7 +70,7 @@ async fn wait_until_restorable(store: &Path, key: &str) {
 
 #[tokio::test]
 async fn a_schedule_alone_writes_backups_and_only_the_first_start_shows_their_key() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir_in("/dev/shm").unwrap();
     let node = with_store(directory.path()).with("backup.interval", "1h").start().await;
     let key = node.keys().recovery.unwrap();
     wait_until_restorable(directory.path(), &key).await;
@@ -93,16 +94,95 @@ async fn an_existing_cluster_with_a_new_schedule_creates_a_key_only_if_it_can_sh
             serve.with("JANUA_BACKUP__INTERVAL", "1h").with("JANUA_BACKUP__DIRECTORY", &store);
         serve.with("JANUA_CLUSTER__SHARDS", "2").and("--secrets-file").and(secrets)
     };
-    for secrets in [Path::new("/dev/null"), &directory.path().join("missing/secrets")] {
+    let missing = directory.path().join("missing/secrets");
+    for secrets in [Path::new("/dev/null"), Path::new("/dev/full"), &missing] {
         let refused = serve(secrets).run().await;
         assert!(refused.code == Some(1) && refused.stderr.contains("cannot show"), "{refused:?}");
     }
     let secrets = directory.path().join("secrets");
     let mut process = serve(&secrets).start(directory.path());
     process.wait_for_event("listening").await;
-    let written = fs::read_to_string(secrets).unwrap();
+    let written = fs::read_to_string(&secrets).unwrap();
     let key = written.split('"').find(|word| word.starts_with("jrk_")).unwrap();
     wait_until_restorable(&store, key).await;
+
+    let address = process.output.event("listening").unwrap()["address"].take();
+    let is_listed = async || {
+        let status = Janua::command(["cluster", "status", "--json"]);
+        let status = status.with("JANUA_URL", format!("http://{}", address.as_str().unwrap()));
+        let status = status.with("JANUA_OPERATOR_TOKEN", node.keys().operator).run().await.json();
+        status["warnings"].to_string().contains("contains the recovery key")
+    };
+    assert!(is_listed().await);
+    fs::remove_file(&secrets).unwrap();
+    assert!(!is_listed().await);
+}
+
+#[tokio::test]
+async fn no_cluster_is_created_whose_keys_have_no_directory() {
+    let directory = tempfile::tempdir().unwrap();
+    let serve = ["serve", "--listen=127.0.0.1:0", "--set=cluster.listen=127.0.0.1:0"];
+    let serve = Janua::command(serve).and("--secrets-file=missing/secrets");
+    serve.within(directory.path()).run().await.expect_failure(1, "cannot be written");
+    assert!(!directory.path().join("data/format").exists());
+}
+
+#[tokio::test]
+async fn after_a_start_from_an_old_disk_image_the_schedule_waits_for_the_operator() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = directory.path();
+    let node = with_store(store).with("backup.interval", "1s").with("backup.keep", 1).start().await;
+    first_backup(&node).await;
+    node.stop().await;
+    let image = node.directory().join("image");
+    let copied = Command::new("cp").arg("-a").args([&node.data_dir(), &image]).status();
+    assert!(copied.unwrap().success());
+    node.restart().await;
+    back_up(&node).await.expect_success();
+    node.stop().await;
+    let later = files(store);
+    fs::remove_dir_all(node.data_dir()).unwrap();
+    fs::rename(image, node.data_dir()).unwrap();
+
+    for start in 0..2 {
+        node.restart().await;
+        wait_for_warning(&node, "old disk image").await;
+        // Downloads raise the numbers of the cluster above those in the store.
+        for download in 0..4 {
+            let file = node.directory().join(format!("download-{start}-{download}"));
+            Janua::command(["backup"]).and(file).against(&node).run().await.expect_success();
+        }
+        assert_eq!(files(store), later);
+    }
+    back_up(&node).await.expect_success();
+    assert!(!status(&node).await["warnings"].to_string().contains("old disk image"));
+    wait::until("the schedule continues", async || files(store).is_disjoint(&later).then_some(()))
+        .await;
+}
+
+#[tokio::test]
+async fn each_ending_signal_removes_the_unencrypted_files_of_a_restore() {
+    let node = Node::start().await;
+    let backup = Backup::of(&node, node.directory()).await;
+    let pipe = node.directory().join("pipe");
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    for signal in ["HUP", "QUIT"] {
+        let scratch = tempfile::tempdir().unwrap();
+        // The restore waits for a writer of the pipe.
+        let waiting = Backup { file: pipe.clone(), key: backup.key.clone() };
+        let restore = waiting.restore_tenant(&node, "default").with("TMPDIR", scratch.path());
+        let mut process = restore.start(node.directory());
+        wait::until("the restore watches SIGQUIT", async || {
+            let status = fs::read_to_string(format!("/proc/{}/status", process.id())).unwrap();
+            let mask = status.lines().find_map(|line| line.strip_prefix("SigCgt:"))?;
+            (u64::from_str_radix(mask.trim(), 16).unwrap() & 0b101 == 0b101).then_some(())
+        })
+        .await;
+        assert!(!files(scratch.path()).is_empty());
+        process.signal(signal);
+        assert_eq!(process.wait_for_exit().await.code(), Some(130));
+        assert!(files(scratch.path()).is_empty(), "{signal}");
+    }
 }
 
 #[tokio::test]
@@ -138,7 +218,7 @@ async fn a_missing_mount_and_a_failure_are_reported_and_mailed_to_operators() {
     };
     invite("admin@example.com", json!({ "role": "admin", "tenantId": "default" })).await;
     invite("ada@example.com", json!({ "role": "operator" })).await;
-    assert!(status(&node).await["advice"].to_string().contains("same disk"));
+    wait_for_warning(&node, "same disk").await;
     first_backup(&node).await;
     assert_eq!(node.metric("janua_backup_failing").await, Some(0.0));
 
@@ -182,7 +262,7 @@ async fn a_backup_beside_the_data_leaves_the_reserve_and_room_for_registrations(
     fs::remove_dir_all(&store).unwrap();
     std::os::unix::fs::symlink(other.path(), &store).unwrap();
     back_up(&node).await.expect_success();
-    assert!(!status(&node).await["advice"].to_string().contains("same disk"));
+    assert!(!status(&node).await["warnings"].to_string().contains("same disk"));
 }
 
 #[tokio::test]

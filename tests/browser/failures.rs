@@ -109,7 +109,7 @@ async fn each_failing_system_of_the_cluster_is_shown_everywhere_until_it_is_repa
     require(Requirement::Chromium);
     let pebble = Pebble::start(Options::default()).await;
     pebble.resolve(HOST, "127.0.0.9").await;
-    let store = tempfile::tempdir().expect("a directory");
+    let store = tempfile::tempdir_in("/dev/shm").expect("a directory on another disk");
     let backups = store.path().join("backups");
     let mail = smtp::Setup { port: free_port(), ..Default::default() };
     let mail_server = MailServer::start(&mail).await;
@@ -155,7 +155,7 @@ async fn each_problem_of_a_restored_node_is_shown_everywhere_until_it_is_repaire
     require(Requirement::Chromium);
     let original = Node::start().await;
     let proxy = Proxy::start().await;
-    let store = tempfile::tempdir().expect("a directory");
+    let store = tempfile::tempdir_in("/dev/shm").expect("a directory on another disk");
     let setup = Node::with("bootstrap.operator_token", original.keys().operator)
         .with("http.listen", format!("127.0.0.1:{}", free_port()))
         .with("http.public_url", &proxy.url)

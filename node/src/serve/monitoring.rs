@@ -1,6 +1,7 @@
 //! The sources of readiness, metrics and the node's part of the cluster status.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use janua_services::clock::SharedClock;
 use janua_storage::membership::status::{NodeFacts, Problem, ProblemKind};
 use tokio::sync::Notify;
 
-use super::{gauges, sampling};
+use super::{gauges, recovery_key, sampling};
 use crate::builder::RenderMetrics;
 use crate::config::Config;
 
@@ -26,6 +27,7 @@ pub struct Monitoring {
     clock: SharedClock,
     started: Timestamp,
     metrics: Option<RenderMetrics>,
+    secrets_file: Option<PathBuf>,
     /// The HTTP layer, once it serves. It owns these sources.
     app: OnceLock<Weak<App>>,
     /// Signals that `/metrics` was read.
@@ -33,7 +35,12 @@ pub struct Monitoring {
 }
 
 impl Monitoring {
-    pub fn new(config: &Config, clock: &SharedClock, metrics: Option<RenderMetrics>) -> Arc<Self> {
+    pub fn new(
+        config: &Config,
+        clock: &SharedClock,
+        metrics: Option<RenderMetrics>,
+        secrets_file: Option<PathBuf>,
+    ) -> Arc<Self> {
         let clock = clock.clone();
         let cluster_settings = config.cluster_settings();
         Arc::new(Self {
@@ -41,6 +48,7 @@ impl Monitoring {
             started: clock.now(),
             clock,
             metrics,
+            secrets_file,
             app: OnceLock::new(),
             scraped: Notify::new(),
         })
@@ -119,6 +127,8 @@ impl Monitoring {
         let disk = shards.space().measure();
         let expires = self.certificate_expiry();
         let mut problems = self.app().map(|app| problems_of_node(&app)).unwrap_or_default();
+        let of_key = self.secrets_file.as_deref().and_then(recovery_key::problem_of_file);
+        problems.extend(ProblemKind::Cluster.problems(of_key));
         let room = shards.room();
         let disk_state = shards.space().state();
         if let Some(room) =
@@ -163,6 +173,8 @@ fn problems_of_node(app: &App) -> Vec<Problem> {
     if let Ok(runtime) = app.runtime() {
         let node = runtime.node();
         problems.extend(ProblemKind::Backup.problems(ClusterBackups::of(node).store_warnings()));
+        // The kind `Backup` would degrade the health, for which each step of an upgrade waits.
+        problems.extend(ProblemKind::Cluster.problems(ClusterBackups::of(node).disk_warning()));
         problems.extend(ProblemKind::Cluster.problems(Moves::of(node).warnings()));
     }
     problems.extend(ProblemKind::Certificate.problems(app.certificate_warning()));

@@ -131,8 +131,11 @@ async fn a_node_with_an_old_disk_image_names_the_moment_that_has_the_lost_writes
     });
     let moment = moment.await;
     let restored = node.directory().join("restored");
-    let latest = store.command("restore --scheduled latest --check").run().await;
-    assert!(latest.expect_success().stderr.contains("old disk image"));
+    wait::until("a restore warns too", async || {
+        let latest = store.command("restore --scheduled latest --check").run().await;
+        latest.expect_success().stderr.find("old disk image")
+    })
+    .await;
     store.restore(Some(moment), &restored).run().await.expect_success();
     expect_state_of(moment, &writes, &restored).await;
 }

@@ -132,7 +132,7 @@ async fn the_backups_of_a_clock_that_is_behind_are_the_latest() {
 
 #[tokio::test]
 #[ignore = "needs `tests/run all`"]
-async fn a_node_with_an_old_disk_image_continues_after_the_later_backups_in_the_store() {
+async fn a_node_with_an_old_disk_image_supersedes_later_backups_only_on_request() {
     let store = Store::in_directory();
     let node = store.node().start().await;
     store.begin(&node).await;
@@ -154,6 +154,8 @@ async fn a_node_with_an_old_disk_image_continues_after_the_later_backups_in_the_
         status(&node).await["warnings"].to_string().find(&abandoned)
     })
     .await;
+    wait_for_latest(&store, &["alice"]).await;
+    back_up(&node).await;
     wait_for_chain_after(&store, chain).await;
     node.register("carol").await;
     stop(&node).await;

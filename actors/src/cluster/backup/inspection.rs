@@ -7,9 +7,9 @@ use janua_base::timestamp::Timestamp;
 use janua_services::backup_store::{BackupName, BackupStore, StoreError};
 use janua_state::cluster::backup_chain::BackupChain;
 use janua_state::cluster::backups::BackupResult;
-use janua_storage::restore::exact;
 
 use super::ClusterBackups;
+use super::rollback::later_increments_warning;
 use super::schedule::BackupRecords;
 
 /// Number of intervals before the first inspection, and after a failed one. The node writes an increment meanwhile.
@@ -118,11 +118,8 @@ impl ClusterBackups<'_> {
         };
         let recent =
             |time: Option<Timestamp>| time.filter(|_| time > records.history.last_complete);
-        if let Some(end) = recent(findings.abandoned_end).map(exact) {
-            return Some(format!(
-                "the store has changes until {end} that this cluster may lack, as after a start from an old disk image: \
-                 restore them with `--scheduled latest --at {end}`, or go on with `janua backup --scheduled`"
-            ));
+        if let Some(end) = recent(findings.abandoned_end) {
+            return Some(later_increments_warning(end));
         }
         let time = recent(findings.foreign_write)?;
         Some(format!(

@@ -4,6 +4,7 @@ mod continuous;
 mod full_disk;
 mod increment;
 mod inspection;
+mod rollback;
 mod running;
 mod schedule;
 mod tenant;

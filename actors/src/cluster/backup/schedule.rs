@@ -1,6 +1,7 @@
 //! The start of scheduled and extra backups. The leader of shard 0 writes both.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
@@ -17,6 +18,7 @@ use janua_state::frame::view::View;
 use tokio::sync::Mutex;
 
 use super::continuous::Continuous;
+use super::rollback::Comparison;
 use super::upload::Upload;
 use super::{ClusterBackups, reason};
 use crate::error::RequestError;
@@ -28,6 +30,9 @@ const LOOK_AHEAD: Duration = Duration::from_secs(1);
 
 /// Maximum time for which an extra backup waits for a running one.
 const MAX_WAIT: Duration = Duration::from_secs(2);
+
+/// Maximum time for which a round waits for the disk of the store.
+const PROBE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The store of backups, and their schedule. Clones share their state.
 #[derive(Clone)]
@@ -42,6 +47,9 @@ pub struct Schedule {
     writing: Arc<Mutex<()>>,
     /// Held while the disk of the store is determined, so that a hanging mount blocks only one thread.
     probing: Arc<Mutex<()>>,
+    /// The result of the last such probe.
+    pub(super) was_on_data_disk: Arc<AtomicBool>,
+    pub(super) comparison: Arc<parking_lot::Mutex<Comparison>>,
     /// Problems of the store after this node's last complete backup.
     pub(super) problems: Arc<parking_lot::Mutex<Vec<String>>>,
 }
@@ -49,15 +57,16 @@ pub struct Schedule {
 impl Schedule {
     /// Creates a schedule.
     pub fn new(interval: Option<Duration>, keep: usize, store: BackupStore) -> Self {
-        let (writing, probing, problems) = Default::default();
         Self {
             interval,
             keep,
             store: Arc::new(store),
             continuous: None,
-            writing,
-            probing,
-            problems,
+            writing: Arc::default(),
+            probing: Arc::default(),
+            was_on_data_disk: Arc::default(),
+            comparison: Arc::default(),
+            problems: Arc::default(),
         }
     }
 
@@ -71,9 +80,12 @@ impl Schedule {
         let probing = self.probing.clone().lock_owned().await;
         let store = self.store.clone();
         let data = node.shards.shards().space().path().to_owned();
+        let result = self.was_on_data_disk.clone();
         let probe = task::named("backup").spawn_blocking(move || {
             let _probing = probing;
-            store.shares_disk_with(&data)
+            let is_shared = store.shares_disk_with(&data);
+            result.store(is_shared, Ordering::Relaxed);
+            is_shared
         });
         probe.await.unwrap_or(true)
     }
@@ -110,7 +122,9 @@ pub(crate) async fn run_background_jobs(node: Arc<LocalNode>) {
     let Some(records) = backups.records() else { return };
     backups.fail_interrupted(&records.history).await;
     let Some(schedule) = backups.schedule() else { return };
-    if !node.shards.of(TenantNumber::CLUSTER).is_leader() {
+    // Each node reports its own mount.
+    tokio::time::timeout(PROBE_TIMEOUT, schedule.is_on_data_disk(&node)).await.ok();
+    if !backups.is_writer() {
         return;
     }
     if let Err(error) = backups.warn_operators().await {
@@ -127,6 +141,11 @@ pub(crate) async fn run_background_jobs(node: Arc<LocalNode>) {
 }
 
 impl ClusterBackups<'_> {
+    /// True if this node writes the backups to the store.
+    pub fn is_writer(self) -> bool {
+        self.node.shards.of(TenantNumber::CLUSTER).is_leader()
+    }
+
     pub(super) fn records(self) -> Option<BackupRecords> {
         let records = self.node.shards.of(TenantNumber::CLUSTER).follow().ok()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
@@ -144,17 +163,23 @@ impl ClusterBackups<'_> {
         schedule: &Schedule,
         has_lost_files: bool,
     ) -> Result<(), RequestError> {
-        let Some(interval) = schedule.interval else { return Ok(()) };
         let records = self.records().filter(|records| records.key_fingerprint.is_some());
         let Some(records) = records else { return Ok(()) };
-        let interval = self.new_chain_delay(&records).map_or(interval, |delay| delay.min(interval));
-        // A resumed cluster does not wait for the interval of its original.
-        let is_urgent = has_lost_files || records.last_ended().is_none();
-        let interval = if is_urgent { Duration::ZERO } else { interval };
-        let due_in = records.history.due_in(interval, self.node.clock.now());
-        let Some(due_in) = due_in.filter(|due_in| *due_in < LOOK_AHEAD) else { return Ok(()) };
+        if schedule.comparison.lock().holds_backups(self.node.clock.now()) {
+            return Ok(());
+        }
+        let due = schedule.interval.and_then(|interval| {
+            let interval =
+                self.new_chain_delay(&records).map_or(interval, |delay| delay.min(interval));
+            // A resumed cluster does not wait for the interval of its original.
+            let is_urgent = has_lost_files || records.last_ended().is_none();
+            let interval = if is_urgent { Duration::ZERO } else { interval };
+            let due_in = records.history.due_in(interval, self.node.clock.now())?;
+            (due_in < LOOK_AHEAD).then_some((interval, due_in))
+        });
+        let Some((interval, due_in)) = due else { return self.compare_if_needed(schedule).await };
         tokio::time::sleep(due_in).await;
-        let upload = Upload::start(self.node, schedule, &Context::system(), interval).await?;
+        let upload = Upload::start(self.node, schedule, &Context::system(), Some(interval)).await?;
         upload.run().await;
         Ok(())
     }
@@ -174,7 +199,7 @@ impl ClusterBackups<'_> {
         }
         let writing = tokio::time::timeout(MAX_WAIT, schedule.writing.clone().lock_owned()).await;
         let writing = writing.map_err(|_| Rejection::RunInProgress)?;
-        let upload = Upload::start(self.node, schedule, context, Duration::ZERO).await?;
+        let upload = Upload::start(self.node, schedule, context, None).await?;
         let id = upload.id();
         let run = task::named("backup").spawn(async move {
             upload.run_verified().await;

@@ -44,54 +44,70 @@ struct Destination {
     /// The records before the start.
     records: BackupRecords,
     name: BackupName,
-    /// The last backup of this cluster that only the store has.
-    unrecorded: Option<BackupName>,
 }
 
 /// Lists the backups before a new one. The first backup creates a missing directory.
-async fn earlier_backups(store: &BackupStore) -> Result<BTreeSet<BackupName>, StoreError> {
+pub(super) async fn earlier_backups(
+    store: &BackupStore,
+) -> Result<BTreeSet<BackupName>, StoreError> {
     let list = async {
         if matches!(store, BackupStore::Directory(_)) && store.size("").await?.is_none() {
             return Ok(BTreeSet::new());
         }
         store.names().await
     };
+    list_in_time(store, list).await
+}
+
+/// Limits the time for a list of the store.
+pub(super) async fn list_in_time<T>(
+    store: &BackupStore,
+    list: impl Future<Output = Result<T, StoreError>>,
+) -> Result<T, StoreError> {
     let listed = tokio::time::timeout(MAX_LIST_TIME, list).await;
     listed.map_err(|_| StoreError(format!("{} does not answer", store.location(""))))?
 }
 
 impl Upload {
-    /// Records the start.
+    /// Records the start. A backup without an interval is an extra one.
     ///
     /// Invariant: the number is higher than any in the history and in the store. The history alone is not enough after a
     /// start from an old disk image, and the store alone is not enough while its disk is not mounted.
     ///
     /// # Errors
-    /// `RunInProgress` while the previous backup runs, and `Stale` if it is younger than `interval`.
+    /// `RunInProgress` while the previous backup runs, and `Stale` if it is younger than `interval`. A scheduled backup
+    /// also fails while the store has a later state than the cluster.
     pub async fn start(
         node: &Arc<LocalNode>,
         schedule: &Schedule,
         context: &Context,
-        interval: Duration,
+        interval: Option<Duration>,
     ) -> Result<Self, RequestError> {
         let backups = ClusterBackups::of(node);
         let Some(mut records) = backups.records().filter(|_| !node.is_passive()) else {
             return Err(RequestError::unavailable("the cluster is passive"));
         };
         let listed = earlier_backups(&schedule.store).await;
-        let list_failure = listed.as_ref().err().cloned();
+        let mut list_failure = listed.as_ref().err().cloned();
         let stored = listed.unwrap_or_default();
         // This read waits for a quorum. A backup whose name had an earlier time could pass for one from before a dispute.
         let recipient = backups.recipient().await?;
         records.history = backups.history().await?;
+        if interval.is_some() && list_failure.is_none() {
+            match backups.compare(schedule, &stored, &records).await {
+                Ok(None) => {}
+                Ok(Some(warning)) => return Err(RequestError::unavailable(warning)),
+                Err(error) => list_failure = Some(error),
+            }
+        }
         let highest_stored = stored.last().map(BackupName::stamp).unwrap_or_default();
         let stamp = records.history.highest.max(highest_stored).next(node.clock.now());
-        let unrecorded = stored.into_iter().rfind(|name| records.is_unrecorded(name));
+        let is_store_ahead = stored.iter().any(|name| records.is_unrecorded(name));
         let name = BackupName::new(records.cluster, stamp);
         let location = schedule.store.location(name.as_str());
-        let scheduled = Scheduled { interval_ms: millis(interval), location };
+        let scheduled = Scheduled { interval_ms: millis(interval.unwrap_or_default()), location };
         let fingerprint = recipient.public.fingerprint();
-        let chain = backups.prepare_chain(stamp, fingerprint, unrecorded.is_some()).await;
+        let chain = backups.prepare_chain(stamp, fingerprint, is_store_ahead).await;
         let backup = backups.start_for(context, recipient, stamp, Some(scheduled)).await?;
         if let Some(chain) = chain {
             backups.record_chain(BackupChain { backup: backup.id(), ..chain }).await;
@@ -99,7 +115,7 @@ impl Upload {
         }
         let node = node.clone();
         let schedule = schedule.clone();
-        let destination = Destination { node, schedule, records, name, unrecorded };
+        let destination = Destination { node, schedule, records, name };
         Ok(Self { destination, backup, list_failure })
     }
 
@@ -166,6 +182,7 @@ impl Upload {
             return;
         }
         backup.complete().await;
+        destination.schedule.comparison.lock().warning = None;
         let location = destination.store().location(destination.name.as_str());
         tracing::info!(location, disputed = ?destination.node.shards.disputed(), "a scheduled backup is complete");
         let problems = destination.maintain().await;
@@ -197,19 +214,7 @@ impl Destination {
             Err(error) => return vec![describe(error)],
         };
         let failure = self.prune(&stored).await.err().map(describe);
-        [self.lost_changes(), self.missing_predecessor(&stored), failure]
-            .into_iter()
-            .flatten()
-            .collect()
-    }
-
-    /// Describes a later state in the store, which `latest` no longer restores after this backup.
-    fn lost_changes(&self) -> Option<String> {
-        let name = self.unrecorded.as_ref()?.as_str();
-        Some(format!(
-            "the store has changes that this cluster may lack, as after a start from an old disk image: \
-             restore them with `--scheduled {name}` and `--at`, or go on with `janua backup --scheduled`"
-        ))
+        [self.missing_predecessor(&stored), failure].into_iter().flatten().collect()
     }
 
     /// Describes the loss of the previous backup, if this node has completed it in this store.

@@ -1,6 +1,6 @@
-//! Warnings and advice about the store, and the mail to the operators.
+//! Warnings about the store, and the mail to the operators.
 
-use std::time::Duration;
+use std::sync::atomic::Ordering;
 
 use janua_base::ids::TenantNumber;
 use janua_state::cluster::backups::{
@@ -11,9 +11,6 @@ use janua_storage::membership::status::{Problem, ProblemKind};
 use super::ClusterBackups;
 use crate::error::RequestError;
 use crate::mail::{MailContent, MailKind};
-
-/// Maximum time for which the status waits for the disk of the store.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 const FAILING: &str =
     "the last scheduled backup has failed: GET /admin/backups and the log have the reason";
@@ -29,7 +26,7 @@ impl ClusterBackups<'_> {
     pub fn store_warnings(self) -> Vec<String> {
         self.file_warnings()
             .into_iter()
-            .chain(self.inspection_warning())
+            .chain(self.rollback_warning().or_else(|| self.inspection_warning()))
             .chain(self.lag_warning())
             .collect()
     }
@@ -59,11 +56,10 @@ impl ClusterBackups<'_> {
         Some(Problem { at: Some(at), ..ProblemKind::Backup.problem(text) })
     }
 
-    /// The advice for a store on the disk of this node's data.
-    pub async fn advice(self) -> Option<String> {
+    /// The warning about a store on the disk of this node's data.
+    pub fn disk_warning(self) -> Option<String> {
         let schedule = self.schedule()?;
-        let probe = tokio::time::timeout(PROBE_TIMEOUT, schedule.is_on_data_disk(self.node));
-        probe.await.ok()?.then(|| {
+        schedule.was_on_data_disk.load(Ordering::Relaxed).then(|| {
             format!(
                 "the backups in {} are on the same disk as the data, and would be lost with it: mount another disk \
                  there, change backup.directory, or use a bucket",

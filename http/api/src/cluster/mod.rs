@@ -58,7 +58,7 @@ pub fn capability() -> Capability {
         post("/admin/cluster/repair", Access::Operator, Limit::Api, repair::step)
             .describes("Compare the replicas of a disputed shard, or keep one of them"),
         post("/admin/cluster/time", Access::Operator, Limit::Api, set_time)
-            .describes("Set the time of all shards to the clocks of the nodes"),
+            .describes("Set the time of all shards; going back over an hour signs all users out"),
         post("/admin/cluster/resume", Access::Operator, Limit::Api, resume)
             .describes("Resume deliveries, backups and erasures after a restore"),
     ])
@@ -73,18 +73,17 @@ async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
 
 async fn describe(call: &Call, status: &Status) -> Result<Data<Cluster>, Error> {
     let runtime = call.app.runtime()?;
-    let advice = advice(call, status.nodes.len()).await?;
+    let advice = advice(call, status.nodes.len()).await;
     let mut cluster = Cluster::of(status, signer(call)?, runtime.deliveries_paused_since(), advice);
     cluster.backup_lag_seconds = ClusterBackups::of(runtime.node()).lag().map(|lag| lag.as_secs());
     Ok(Data(cluster))
 }
 
-async fn advice(call: &Call, nodes: usize) -> Result<Vec<String>, Error> {
+async fn advice(call: &Call, nodes: usize) -> Vec<String> {
     let of_member = call.app.settings.member_advice.clone().filter(|_| nodes > 1);
-    let of_store = ClusterBackups::of(call.app.runtime()?.node()).advice().await;
     let of_url = call.app.url_advice().await;
     let of_settings = call.app.settings.advice.iter().cloned();
-    Ok(of_settings.chain(of_url).chain(of_store).chain(of_member).collect())
+    of_settings.chain(of_url).chain(of_member).collect()
 }
 
 async fn change(

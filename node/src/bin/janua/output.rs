@@ -6,11 +6,12 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, absolute};
 
 use janua::RecoveryKey;
 use janua_console_actors::SetupLink;
 pub use janua_http::response::yaml::printable;
+use rustix::fs::{Access, access};
 use serde_json::{Value, json};
 
 use crate::cli::Serve;
@@ -47,31 +48,46 @@ impl Output {
     pub fn print_secrets(&self, object: &Value, text: &str) -> Result<(), String> {
         let text = if self.as_json { line(object) } else { text.into() };
         let Some(path) = &self.secrets_file else { return write(&text) };
-        let file = open_secrets(path);
-        file.and_then(|mut file| file.write_all(text.as_bytes()))
-            .map_err(|error| format!("{} cannot be written: {error}", path.display()))?;
+        append_secrets(path, &text).map_err(|error| unwritable(path, &error))?;
         tracing::info!(file = %path.display(), "new keys or a setup link were written");
         Ok(())
     }
 
-    /// Checks that the file for secrets keeps what is written to it.
-    pub fn require_destination(&self) -> Result<(), String> {
+    /// Checks that the file for secrets can be written. It may be in a data directory that does not exist yet.
+    pub fn require_writable(&self, data_dir: &Path) -> Result<(), String> {
         let Some(path) = &self.secrets_file else { return Ok(()) };
-        if path.canonicalize().is_ok_and(|path| path == Path::new("/dev/null")) {
-            return Err(format!("{} discards it", path.display()));
-        }
-        let opened = open_secrets(path).map(drop);
-        opened.map_err(|error| format!("{} cannot be written: {error}", path.display()))
+        let directory = path.with_file_name(".");
+        let checked = if path.exists() {
+            access(path, Access::WRITE_OK)
+        } else if absolute(&directory).ok() == absolute(data_dir).ok() {
+            Ok(())
+        } else {
+            access(&directory, Access::WRITE_OK)
+        };
+        checked.map_err(|error| unwritable(path, &error.into()))
     }
 
-    /// Prints a new recovery key.
+    /// Prints a new recovery key, unless the file for secrets would discard it.
     pub fn print_recovery_key(&self, key: &RecoveryKey) -> Result<(), String> {
+        if let Some(path) = &self.secrets_file
+            && path.canonicalize().is_ok_and(|path| path == Path::new("/dev/null"))
+        {
+            return Err(format!("{} discards it", path.display()));
+        }
         let key = key.expose();
         let object = json!({ "event": "recoveryKey", "recoveryKey": key });
         let text = format!(
-            "This recovery key decrypts the cluster's backups. Store it apart from them; it is shown only once:\n\n  {key}\n\n"
+            "This recovery key decrypts the cluster's backups, in place of any earlier key.\n\
+             Store it apart from them; it is shown only once:\n\n  {key}\n\n"
         );
         self.print_secrets(&object, &text)
+    }
+
+    /// Reports that the cluster has not accepted the printed recovery key.
+    pub fn withdraw_recovery_key(&self) -> Result<(), String> {
+        let text = "Discard the recovery key above: another node or an operator has created the cluster's key first.";
+        tracing::warn!("the recovery key that this node has shown is not in use");
+        self.print_secrets(&json!({ "event": "recoveryKeyWithdrawn" }), &format!("{text}\n\n"))
     }
 
     /// Prints the keys of a new cluster. Keys that cannot be printed are lost, which is a failure.
@@ -140,8 +156,15 @@ impl Output {
     }
 }
 
-fn open_secrets(path: &Path) -> io::Result<File> {
-    File::options().create(true).append(true).mode(0o600).open(path)
+fn append_secrets(path: &Path, text: &str) -> io::Result<()> {
+    let mut file = File::options().create(true).append(true).mode(0o600).open(path)?;
+    file.write_all(text.as_bytes())?;
+    // A pipe or a device cannot be synchronized.
+    if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) }
+}
+
+fn unwritable(path: &Path, error: &io::Error) -> String {
+    format!("{} cannot be written: {error}", path.display())
 }
 
 /// Quotes a path for a shell, if necessary.

@@ -14,6 +14,7 @@ use std::pin::pin;
 
 use futures::FutureExt;
 use janua::config::{Config, Secret};
+use janua::serve::data_dir;
 use janua::serve::ports::Ports;
 use janua::{Builder, Keys, Node};
 use janua_base::task;
@@ -60,6 +61,10 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         }
     }
     let output = Output::of(command, file);
+    // A new cluster shows its keys only once.
+    if !data_dir::has_data(&config.node.data_dir) {
+        output.require_writable(&config.node.data_dir).map_err(failed)?;
+    }
     if command.attached {
         shutdown::end_with_standard_input()?;
     }
@@ -76,7 +81,8 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         let metrics = metrics.clone();
         move || telemetry::keep_up(metrics.clone())
     });
-    let builder = builder.metrics(move || metrics.render());
+    let builder =
+        builder.metrics(move || metrics.render()).secrets_file(command.secrets_file.clone());
     let served = executor.block_on(serve(builder, &config, ports, output, dev_server));
     executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);
     served.map_err(|failure| {
