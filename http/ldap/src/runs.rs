@@ -42,9 +42,9 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<LdapRuns
     Ok(Data(LdapRuns { runs, page }))
 }
 
-/// Options of a run.
+/// Options of a run. A misspelled `dryRun` must not change accounts, so unknown ones are rejected.
 #[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
+#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[garde(allow_unvalidated)]
 struct SyncQuery {
     /// Counts the changes, and makes none.

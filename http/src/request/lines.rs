@@ -111,15 +111,21 @@ impl<T> Lines<T> {
 
     /// Returns the next line, or `None` at the end of the body.
     pub async fn next(&mut self) -> Result<Option<Line>, Error> {
+        self.next_with(|_| {}).await
+    }
+
+    /// Does the same. If the line is too long, `visit` receives all its bytes, in parts.
+    pub async fn next_with(&mut self, mut visit: impl FnMut(&[u8])) -> Result<Option<Line>, Error> {
         let mut searched = 0;
         loop {
             if let Some(at) = self.buffer[searched..].iter().position(|byte| *byte == b'\n') {
                 let line = self.buffer.split_to(searched + at).freeze();
                 self.buffer.advance(1);
-                return Ok(Some(self.line(line)));
+                return Ok(Some(self.line(line, visit)));
             }
             if self.buffer.len() > MAX_LINE_BYTES {
                 let skipped = self.buffer.split().freeze();
+                visit(&skipped);
                 self.beginning.get_or_insert(skipped);
             }
             searched = self.buffer.len();
@@ -128,14 +134,17 @@ impl<T> Lines<T> {
                 None if self.buffer.is_empty() && self.beginning.is_none() => return Ok(None),
                 None => {
                     let line = self.buffer.split().freeze();
-                    return Ok(Some(self.line(line)));
+                    return Ok(Some(self.line(line, visit)));
                 }
             }
         }
     }
 
-    fn line(&mut self, bytes: Bytes) -> Line {
+    fn line(&mut self, bytes: Bytes, visit: impl FnOnce(&[u8])) -> Line {
         self.number += 1;
+        if self.beginning.is_some() || bytes.len() > MAX_LINE_BYTES {
+            visit(&bytes);
+        }
         let mut bytes = self.beginning.take().unwrap_or(bytes);
         let overlong = bytes.len() > MAX_LINE_BYTES;
         bytes.truncate(MAX_LINE_BYTES);

@@ -1,6 +1,7 @@
 //! Query parameters of a request. A flat struct declares them, with the same validation as a body.
 //! A duplicate parameter is rejected, because two readers could choose different values. Unknown
-//! parameters are ignored, like unknown fields of a body.
+//! parameters are ignored, like unknown fields of a body. A query with `dryRun` must deny them, because
+//! a misspelled option would otherwise make the change.
 
 use std::borrow::Cow;
 

@@ -56,6 +56,9 @@ async fn accounts_follow_the_state_of_their_entries() {
         let session = Session::of(&node.api, ldap::log_in(&node, "u0").await.expect_ok(200).data());
         directory.set(&dn(0), attribute, &[value]);
         let dry = format!("/ldap-connections/{id}/sync?dryRun=true");
+        let misspelled =
+            node.manage(Method::POST, &dry.replace("dryRun", "dry_run"), Value::Null).await;
+        misspelled.expect_error(400, "validation_error");
         node.manage(Method::POST, &dry, Value::Null).await.expect_ok(202);
         assert_eq!(summary(&ldap::last_run(&node, &id).await), expected, "{attribute}");
         session.expect_active().await;

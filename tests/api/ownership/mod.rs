@@ -3,6 +3,7 @@
 mod backend_reset;
 mod directories;
 mod factors;
+mod imports;
 mod proofs;
 
 use janua_tests::node::answer;

@@ -1,5 +1,6 @@
 //! Imports of users from other systems.
 
+mod order;
 mod products;
 mod repeated;
 
@@ -187,14 +188,14 @@ async fn an_import_that_overwrites_wins_in_what_its_line_states() {
     });
     assert_eq!([run(first.clone()).await, run(first).await], ["created", "unchanged"]);
     assert_eq!(
-        run(json!({ "id": 1, "email": "b@example.com", "lastName": "Quill" })).await,
+        run(json!({ "id": 1, "email": "a@example.com", "lastName": "Quill" })).await,
         "updated"
     );
     let updated = user(&server, "1").await;
     let kept = ["firstName", "lastName", "identityCount"].map(|name| updated[name].clone());
     assert_eq!(kept, [json!("Ada"), json!("Quill"), json!(1)]);
     assert_eq!(updated["appMetadata"]["plan"], "gold");
-    assert_eq!(log_in(&server, "b@example.com").await.status, 200);
+    assert_eq!(log_in(&server, "a@example.com").await.status, 200);
 
     let mut later = json!({ "id": 1, "email": "c@example.com", "firstName": "Eve" });
     assert_eq!(run(later.clone()).await, "updated");
@@ -292,4 +293,20 @@ async fn an_import_finds_its_user_after_the_external_id_has_passed_to_another() 
     );
     assert_eq!(user(&server, "3").await["status"], "suspended");
     assert_eq!(user(&server, "1").await["status"], "active");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_misspelled_dry_run_is_refused_and_writes_nothing() {
+    let server = TestServer::new().await;
+    let line = json!({ "id": 1, "email": "a@example.com" });
+    for path in ["/users/import", "/tenant/import"] {
+        let request = Request::post(format!("{path}?overwrite=true&dry_run=true"));
+        let request = request.header("x-api-key", server.secret.as_str());
+        let request = request.header("content-type", "application/x-ndjson");
+        let refused = send(&server.app, request, &line.to_string()).await;
+        assert_eq!(refused.status, 400, "{refused:?}");
+        assert!(refused.json().to_string().contains("dry_run"), "{refused:?}");
+    }
+    assert_eq!(results(&server, "overwrite=true&dryRun=true", &[line]).await, ["created"]);
+    assert_eq!(get(&server, "/users").await.json()["data"]["totalCount"], 0);
 }

@@ -4,7 +4,7 @@ use http::Request;
 use serde_json::{Value, json};
 
 use super::{import, import_at};
-use crate::test_server::TestServer;
+use crate::test_server::{TestServer, bearing};
 
 const ACME: &str = "org_01jhmz5ajs9p9tbgc0n4d5x9xq";
 const ADA: &str = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq";
@@ -93,6 +93,12 @@ impl Tenant {
 
     async fn get(&self, path: &str) -> Value {
         self.call(&format!("GET {path}"), json!({})).await
+    }
+
+    /// Returns the first page of an export.
+    async fn export(&self, body: Value) -> Value {
+        let request = Request::post("/admin/tenants/default/users/export");
+        self.0.send(bearing(request, &self.0.operator), &body).await.json()["data"].take()
     }
 
     async fn role_of_ada(&self) -> Value {
@@ -335,11 +341,11 @@ async fn a_password_and_an_app_end_if_the_source_has_replaced_them_with_unusable
         json!([user["hasPassword"], user["mfaEnabled"], user["status"]])
     };
     assert_eq!(state().await, json!([true, true, "active"]));
-    tenant.line(ada(&json!({ "passwordHash": "$unknown$1" }))).await;
+    tenant.line(ada(&json!({ "passwordHash": "$unknown$1", "totpSecret": secret }))).await;
     assert_eq!(state().await, json!([false, true, "active"]));
-    tenant.line(ada(&json!({ "passwordHash": hash }))).await;
+    tenant.line(ada(&json!({ "passwordHash": hash, "totpSecret": secret }))).await;
     assert_eq!(state().await, json!([true, true, "active"]), "a corrected file restores it");
-    tenant.line(ada(&json!({ "passwordHash": "$unknown$1" }))).await;
+    tenant.line(ada(&json!({ "passwordHash": "$unknown$1", "totpSecret": secret }))).await;
     tenant.line(ada(&json!({ "hasTotp": false, "suspendFor": ["second_factor"] }))).await;
     assert_eq!(state().await, json!([false, false, "suspended"]));
 }
@@ -358,4 +364,41 @@ async fn roles_that_are_no_list_make_a_member_a_viewer() {
     let line = ada(&json!({ "memberships": [{ "organization": "acme", "roles": "viewer" }] }));
     assert_eq!(tenant.line(line).await, "updated validation_error");
     assert_eq!(tenant.role_of_ada().await, "viewer");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn auto_join_moves_unless_it_would_admit_a_removed_member() {
+    let source = Tenant::with_product().await;
+    let domain = json!({ "domain": "acme.example", "verified": true, "autoJoin": true });
+    let open = acme(&json!({ "domains": [domain] }));
+    assert_eq!(source.line(open.clone()).await, "updated");
+    assert_eq!(source.line(open).await, "unchanged");
+    let copy = Tenant(TestServer::new().await);
+    let move_organization = async || {
+        let page = source.export(json!({ "organizations": true })).await;
+        let lines = page["resources"].as_array().unwrap();
+        let line = lines.iter().find(|line| line["type"] == "organization").unwrap();
+        let result = copy.line(line.clone()).await;
+        let domains = copy.get("/organizations/ACME/domains").await;
+        json!([page["omitted"]["removals of members"], result, domains["domains"][0]["autoJoin"]])
+    };
+    assert_eq!(move_organization().await, json!([null, "created", true]));
+    source.call("DELETE /organizations/ACME/members/ADA", json!({})).await;
+    assert_eq!(move_organization().await, json!([1, "updated validation_error", false]));
+
+    let unverified = json!({ "domains": [{ "domain": "labs.example", "autoJoin": true }] });
+    assert_eq!(copy.line(acme(&unverified)).await, "updated validation_error");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_of_only_users_keeps_single_sign_on_closed_and_counts_its_omissions() {
+    let tenant = Tenant::with_product().await;
+    assert_eq!(tenant.export(json!({})).await["users"][0]["ssoOnly"], Value::Null);
+    let closed = acme(&json!({ "settings": { "ssoRequired": true, "ssoFallback": false } }));
+    let entry = json!({ "id": "bo", "email": "bo@example.com", "ldapId": "7" });
+    tenant.import(&[closed, entry]).await;
+    let page = tenant.export(json!({})).await;
+    assert_eq!(page["users"][0]["ssoOnly"], true);
+    let omitted = json!({ "links to LDAP entries": 1, "memberships in organizations": 1 });
+    assert_eq!(page["omitted"], omitted);
 }

@@ -227,6 +227,8 @@ async fn each_failed_line_suspends_its_account_if_the_import_overwrites() {
         json!({ "email": "cy@example.com" }),
         json!({ "email": "a%x@example.com", "passwordHash": OTHER_HASH, "appMetadata": {} }),
         json!({ "unknown": 1 }),
+        json!({ "type": "User" }),
+        json!({ "type": "usr" }),
         json!({ "firstName": "\0" }),
     ] {
         assert_eq!(bo.import_with("", &fields).await["result"], "failed");
@@ -248,9 +250,13 @@ async fn a_value_that_stops_the_parser_evades_no_suspension() {
     };
     let nested = "[".repeat(130) + &"]".repeat(130);
     let long = format!(r#""{}""#, "a".repeat(70_000));
-    for value in [r#""\ud800""#, "1e999", &nested, &long] {
-        assert_eq!(import(format!(r#"{{"id":1,"metadata":{{"n":{value}}}}}"#)).await, "suspended");
-        bo.act("reactivate").await;
+    for value in [r#""\ud800""#, "1e999", "NaN", &nested, &long] {
+        let metadata = format!(r#""metadata":{{"id":2,"q":"\"}},","n":{value}}}"#);
+        for line in [format!(r#"{{"id":1,{metadata}}}"#), format!(r#"{{{metadata}, "id": 1}}"#)] {
+            assert_eq!(import(line).await, "suspended");
+            bo.act("reactivate").await;
+        }
+        assert_eq!(import(format!(r#"{{"metadata":{{"id":1,"n":{value}}}}}"#)).await, "active");
     }
     assert_eq!(import(r#"{"firstName":"\ud800","id":1}"#.into()).await, "suspended");
     bo.act("reactivate").await;
@@ -307,7 +313,10 @@ async fn an_invalid_value_does_not_keep_the_access_of_an_earlier_import() {
     let bo = Move::of(json!({ "identities": [github, google], "appMetadata": { "admin": true } }));
     let bo = bo.await;
     let fields = json!({ "identities": [{ "provider": "?" }, google], "appMetadata": "none" });
-    assert_eq!(codes(&bo.import(fields).await), ["validation_error"; 2]);
+    assert_eq!(
+        codes(&bo.import(fields).await),
+        ["validation_error", "validation_error", "account_reset"]
+    );
     let user = bo.user().await;
     assert_eq!([&user["identityCount"], &user["appMetadata"]["admin"]], [&json!(1), &Value::Null]);
 }
@@ -319,4 +328,42 @@ async fn a_user_who_is_reset_and_then_deleted_stays_deleted() {
     bo.act("reset").await;
     bo.manage("DELETE", "/users/BO", json!({})).await;
     assert_eq!(codes(&bo.import_with("", &json!({})).await), ["resource_not_found"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_failed_line_of_an_organization_suspends_no_user_with_its_id() {
+    let bo = Move::of(json!({})).await;
+    for name in ["organization", "organisation"] {
+        let line = json!({ "type": name, "formerId": 1, "name": "" }).to_string();
+        assert_eq!(import_text(&bo.0, "/tenant/import?overwrite=true", &line).await["failed"], 1);
+        assert_eq!(bo.user().await["status"], "active");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reset_that_ends_an_imported_app_suspends() {
+    let bo = Move::of(json!({ "totpSecret": SECRET, "phoneNumber": "+14155550123" })).await;
+    let result = bo.import(json!({ "passwordHash": OTHER_HASH })).await;
+    assert_eq!(codes(&result), ["account_reset", "second_factor_lost"]);
+    let message = result["errors"][0]["message"].as_str().unwrap();
+    assert!(message.ends_with("Ended: the authenticator app, the phone number"), "{message}");
+    let user = bo.user().await;
+    assert_eq!([&user["status"], &user["requiredActions"][0]], ["suspended", "enroll_mfa"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reset_suspends_nobody_whose_line_states_the_app_or_its_removal() {
+    let bo = Move::of(json!({ "totpSecret": SECRET })).await;
+    let kept = bo.import(json!({ "passwordHash": OTHER_HASH, "totpSecret": SECRET })).await;
+    assert_eq!(
+        json!([kept["errors"], kept["suspended"], kept["mfaEnabled"]]),
+        json!([[], null, true])
+    );
+    assert!(!bo.suspends(json!({ "hasTotp": false })).await);
+
+    bo.import(json!({ "totpSecret": SECRET })).await;
+    let other = json!({ "passwordHash": OTHER_HASH });
+    bo.import_with("overwrite=true&allowLostFactors=true", &other).await;
+    let user = bo.user().await;
+    assert_eq!([&user["status"], &user["requiredActions"][0]], ["active", "enroll_mfa"]);
 }

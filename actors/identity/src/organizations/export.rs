@@ -53,6 +53,8 @@ pub struct ExportedOrganization {
     pub organization: Organization,
     pub former_id: String,
     pub domains: Vec<Domain>,
+    /// The number of removed members who must not join again. Only their hashes are stored, and these stay behind.
+    pub removals: usize,
     /// The custom roles with their keys.
     pub roles: Vec<(String, Role)>,
     pub role_mapping: ExportedRoleMapping,
@@ -109,6 +111,8 @@ impl OrganizationExport {
             organization.settings.forbids_sso_fallback |= leaves_closed(view, &organization)?;
             page.omissions.add("connections", view.connections_of(id)?.len());
             page.omissions.add("invitations", view.member_counts(id)?.invitations as usize);
+            let removals = view.count_removed_addresses(id)?;
+            page.omissions.add("removals of members", removals);
             for mut role in view.list::<Role>(id)? {
                 definitions.remove_deleted(&mut role.permissions);
                 roles.push((role_key(view, id, RoleId::Custom(role.id))?, role));
@@ -119,6 +123,7 @@ impl OrganizationExport {
                 organization,
                 former_id,
                 domains,
+                removals,
                 roles,
                 role_mapping: ExportedRoleMapping::read(view, id)?,
             });

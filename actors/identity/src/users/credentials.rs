@@ -13,7 +13,7 @@ use janua_state::identity::users::{Passkey, User};
 
 use super::Users;
 use crate::mfa::Mfa;
-use crate::organizations::export::MemberExport;
+use crate::organizations::export::{MemberExport, Omissions};
 use crate::passkeys::ForeignPasskey;
 
 /// Number of users on a page.
@@ -31,8 +31,9 @@ pub struct ExportedUser {
     pub loses_factor: bool,
     /// Accounts at the tenant's providers. Those of connections belong to organizations.
     pub identities: Vec<Identity>,
-    /// Present if the export has organizations.
-    pub memberships: Option<MemberExport>,
+    pub memberships: MemberExport,
+    /// The things of the account that no line can have.
+    pub omissions: Omissions,
 }
 
 impl Users<'_> {
@@ -41,7 +42,6 @@ impl Users<'_> {
         self,
         context: &Context,
         after: Option<UserId>,
-        has_organizations: bool,
     ) -> Result<(Vec<ExportedUser>, Option<UserId>), RequestError> {
         let settings = self.tenant.settings().await?;
         let rp_id = &settings.webauthn.rp_id;
@@ -51,9 +51,8 @@ impl Users<'_> {
         let users = self.tenant.view(&records).next::<User>((), after.as_deref(), PAGE)?;
         for (_, user) in users {
             let id = user.profile.id;
-            let app =
-                self.tenant.view(&records).get::<Factors>(id)?.and_then(|factors| factors.totp);
-            let totp_secret = match app {
+            let factors = self.tenant.view(&records).get::<Factors>(id)?.unwrap_or_default();
+            let totp_secret = match &factors.totp {
                 Some(app) => Some(Mfa::of(self.tenant).decrypt_seed(&app.seed).await?.secret()),
                 None => None,
             };
@@ -61,7 +60,7 @@ impl Users<'_> {
             let password_hash =
                 password.map(|password| password.phc.clone()).filter(|hash| !hash.is_empty());
             let mut identities = self.tenant.view(&records).list::<Identity>(id)?;
-            identities.retain(|identity| identity.account.connection().is_none());
+            let links = identities.extract_if(.., |it| it.account.connection().is_some()).count();
             let view = self.tenant.view(&records);
             // A passkey that a reset has kept may be a stranger's. Elsewhere it would sign in alone.
             let stored = view.list::<Passkey>(id)?;
@@ -71,10 +70,22 @@ impl Users<'_> {
             let passkeys =
                 Vec::from_iter(usable.filter_map(|it| ForeignPasskey::of_record(it, rp_id)));
             let loses_factor = passkeys.len() < count;
+            let mut omissions = Omissions::default();
+            omissions.add("links to connections", links);
+            for (name, is_omitted) in [
+                ("sets of backup codes", !factors.backup_codes.is_empty()),
+                ("links to LDAP entries", user.ldap.is_some()),
+                ("acceptances of terms", user.accepted_terms.is_some()),
+                (
+                    "passwords that await verification",
+                    user.password.is_some() && password.is_none(),
+                ),
+            ] {
+                omissions.add(name, is_omitted.into());
+            }
             exported.push(ExportedUser {
-                memberships: has_organizations
-                    .then(|| MemberExport::read(&view, &user))
-                    .transpose()?,
+                memberships: MemberExport::read(&view, &user)?,
+                omissions,
                 user,
                 passkeys,
                 loses_factor,

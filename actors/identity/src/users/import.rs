@@ -61,6 +61,8 @@ pub struct ForeignOrganization {
     pub changes: Changes,
     /// All normalized domains, each with `true` if it is verified.
     pub domains: Option<BTreeMap<String, bool>>,
+    /// The domains for which the line states whether their users may join.
+    pub joining: BTreeMap<String, bool>,
     pub role_mapping: Option<ImportedRoleMapping>,
 }
 
@@ -151,12 +153,20 @@ impl Users<'_> {
 }
 
 impl RunningImport {
-    /// Imports a batch of lines with their numbers, and returns the outcome of each.
+    /// True if a line may wait for a later one that gives up its email address or username.
+    pub fn can_defer_conflicts(&self) -> bool {
+        self.options.overwrites && self.tenant.node().agreed_version() >= 4
+    }
+
+    /// Imports a batch of lines with their numbers, and returns the outcome of each. With `defers_conflicts`, a line
+    /// with a conflict suspends nobody, and the caller must send it again.
     pub async fn import_batch(
         &mut self,
         context: &Context,
         batch: Vec<(u64, ForeignLine)>,
+        defers_conflicts: bool,
     ) -> Result<Vec<ImportOutcome>, RequestError> {
+        self.options.defers_conflicts = defers_conflicts;
         let mut lines = Vec::new();
         let mut losses_of_lines = Vec::new();
         for (number, line) in batch {
@@ -264,8 +274,19 @@ impl RunningImport {
         line: u64,
         organization: ForeignOrganization,
     ) -> Result<ImportedOrganization, RequestError> {
-        let ForeignOrganization { former_id, id: kept_id, created, changes, domains, role_mapping } =
-            organization;
+        let ForeignOrganization {
+            former_id,
+            id: kept_id,
+            created,
+            changes,
+            domains,
+            mut joining,
+            role_mapping,
+        } = organization;
+        // Data version 3 rejects the field, and a new domain admits nobody without it.
+        if self.tenant.node().agreed_version() < 4 {
+            joining.retain(|_, allows_joining| *allows_joining);
+        }
         let created = created.unwrap_or_else(|| self.tenant.node().clock.now());
         let id = kept_id
             .unwrap_or(OrganizationId::new(created.unix_ms(), self.id_bits(line, &former_id)));
@@ -286,6 +307,7 @@ impl RunningImport {
             changes,
             domains,
             role_mapping,
+            joining,
         })
     }
 

@@ -11,7 +11,7 @@ use super::Users;
 /// Number of users that a page examines.
 const PAGE: usize = 2000;
 
-/// A user with a former id.
+/// A user whom an import has created.
 pub struct KnownUser {
     pub user: User,
     /// The memberships, each with the former id of its organization.
@@ -31,7 +31,9 @@ impl Users<'_> {
             let mut found = Vec::new();
             let users = view.list_after::<User>((), after, PAGE)?;
             let next = users.get(PAGE - 1).map(|last| last.profile.id);
-            for user in users.into_iter().filter(|user| user.former_id.is_some()) {
+            for user in
+                users.into_iter().filter(|user| user.is_imported || user.former_id.is_some())
+            {
                 let mut memberships = Vec::new();
                 for (organization, member) in view.rules_of(user.profile.id)? {
                     let former_id = view.get::<FormerOrganizationId>(organization.id)?;

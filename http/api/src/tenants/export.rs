@@ -55,19 +55,19 @@ async fn export(
         |_| Error::invalid(vec![Detail::new("cursor", "must be a nextCursor of this export")]);
     let after = cursor.filter(|cursor| *cursor != FIRST_USERS).map(str::parse::<UserId>);
     let after = after.transpose().map_err(invalid)?;
-    let (mut users, next) =
-        Users::of(&tenant).export(&call.context(), after, body.organizations).await?;
+    let (mut users, next) = Users::of(&tenant).export(&call.context(), after).await?;
     let mut omissions = Omissions::default();
     for exported in &mut users {
         link_upload(&tenant, &mut exported.user.profile.avatar, &mut omissions);
-    }
-    for (name, count) in
-        users.iter().flat_map(|user| &user.memberships).flat_map(|it| &it.omissions.0)
-    {
-        omissions.add(name, *count);
+        for (name, count) in exported.omissions.0.iter().chain(&exported.memberships.omissions.0) {
+            omissions.add(name, *count);
+        }
+        if !body.organizations {
+            omissions.add("memberships in organizations", exported.memberships.memberships.len());
+        }
     }
     Ok(Data(ExportedUsers {
-        users: users.into_iter().map(|user| user_line(user, body.allow_lost_factors)).collect(),
+        users: users.into_iter().map(|user| user_line(user, &body)).collect(),
         resources: Vec::new(),
         omitted: omissions.0,
         next_cursor: next.map(|id| id.to_string()),
@@ -135,8 +135,9 @@ fn organization_line(exported: &ExportedOrganization) -> Value {
     let organization = &exported.organization;
     let settings = &exported.organization.settings;
     let domains = exported.domains.iter();
-    let domains =
-        domains.map(|one| json!({ "domain": one.domain, "verified": one.verified.is_some() }));
+    let domains = domains.map(|one| {
+        json!({ "domain": one.domain, "verified": one.verified.is_some(), "autoJoin": one.allows_joining })
+    });
     json!({
         "type": "organization",
         "formerId": exported.former_id,
@@ -154,6 +155,7 @@ fn organization_line(exported: &ExportedOrganization) -> Value {
         "maxMembers": organization.max_members,
         "createdAt": organization.created,
         "domains": Vec::from_iter(domains),
+        "omittedRemovals": exported.removals,
         "settings": {
             "allowedDomains": settings.allowed_domains,
             "ssoRequired": settings.sso_required,
@@ -182,7 +184,7 @@ fn passkey(passkey: &ForeignPasskey) -> Value {
     })
 }
 
-fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
+fn user_line(exported: ExportedUser, request: &ExportUsersRequest) -> Value {
     let ExportedUser {
         user,
         password_hash,
@@ -191,6 +193,7 @@ fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
         loses_factor,
         identities,
         memberships,
+        ..
     } = exported;
     let profile = user.profile;
     let object = |text: &str| serde_json::from_str::<Value>(text).ok();
@@ -217,7 +220,9 @@ fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
         "identities": Vec::from_iter(identities),
         // An import must not admit a user who waits for approval.
         "suspended": user.status != Status::Active,
-        "suspendFor": (loses_factor && !allows_lost_factors).then_some(["second_factor"]),
+        "suspendFor": (loses_factor && !request.allow_lost_factors).then_some(["second_factor"]),
+        "ssoOnly": memberships.is_sso_only.then_some(true),
+        "passwordMigration": user.password_migration.then_some(true),
         "requiredActions": user.required_actions,
         "metadata": object(&profile.metadata),
         "appMetadata": object(&user.app_metadata),
@@ -225,9 +230,9 @@ fn user_line(exported: ExportedUser, allows_lost_factors: bool) -> Value {
     if let Value::Object(fields) = &mut line {
         fields.retain(|_, value| ![Value::Null, json!([]), json!({})].contains(value));
     }
-    if let Some(export) = memberships {
-        line["memberships"] = export.memberships.iter().map(membership).collect();
-        line["ssoOnly"] = export.is_sso_only.into();
+    if request.organizations {
+        line["memberships"] = memberships.memberships.iter().map(membership).collect();
+        line["ssoOnly"] = memberships.is_sso_only.into();
         line["passwordMigration"] = user.password_migration.into();
         // Such an export is repeated until a switch, so it also states what the user has removed.
         line["hasTotp"] = totp_secret.is_some().into();
@@ -279,7 +284,7 @@ pub struct ExportedUsers {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>, example = json!([{ "type": "permission", "id": "projects:read" }]))]
     resources: Vec<Value>,
-    /// The numbers of things that the lines of this page lack. Without `organizations`, it counts only pictures.
+    /// The numbers of things that the lines of this page lack.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schema(value_type = BTreeMap<String, u32>, example = json!({ "connections": 2 }))]
     omitted: BTreeMap<&'static str, usize>,

@@ -1,4 +1,4 @@
-//! The users of a tenant that have a former id, in pages that are large enough for a comparison with their source.
+//! The users of a tenant whom an import has created, in pages that are large enough for a comparison with their source.
 
 use garde::Validate;
 use janua_base::ids::{OrganizationId, UserId};
@@ -52,7 +52,7 @@ pub struct ImportedUsers {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ImportedUser {
-    /// Id in the former system.
+    /// Id in the former system. For a user who has kept an id of Janua, or had none, it is the id in Janua.
     #[schema(example = "user_2abc")]
     former_id: String,
     /// Present email address of the user.
@@ -89,7 +89,7 @@ impl From<KnownUser> for ImportedUser {
                 role: member.role.name(),
             });
         Self {
-            former_id: user.former_id.unwrap_or_default(),
+            former_id: user.former_id.unwrap_or_else(|| user.profile.id.to_string()),
             email: user.profile.email,
             username: user.profile.username,
             organizations: organizations.collect(),

@@ -1,12 +1,9 @@
 //! Parsing of the objects in a line. An unknown field fails the line; most invalid values are left out.
 
-use std::fmt;
-
 use garde::Validate;
 use janua_http::error::{Detail, Error};
 use janua_http::request::{input, json};
-use serde::Deserializer;
-use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use utoipa::PartialSchema;
 use utoipa::openapi::RefOr;
@@ -23,42 +20,6 @@ pub type Fields = Map<String, Value>;
 
 /// The fields that identify the user of a line.
 pub const IDS: [&str; 3] = ["externalId", "formerId", "id"];
-
-/// Returns the fields of a failed line. If it cannot be parsed as a whole, these are its type and ids, as far as its
-/// syntax is valid. A user could otherwise evade a ban by a value that stops the parser.
-pub fn readable(line: &[u8]) -> Fields {
-    serde_json::from_slice(line).unwrap_or_else(|_| {
-        let mut fields = Fields::new();
-        let text = String::from_utf8_lossy(line);
-        drop(serde_json::Deserializer::from_str(&text).deserialize_map(Ids(&mut fields)));
-        fields
-    })
-}
-
-struct Ids<'a>(&'a mut Fields);
-
-impl<'de> Visitor<'de> for Ids<'_> {
-    type Value = ();
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        let mut next: Option<String> = map.next_key()?;
-        while let Some(name) = next {
-            let value = if name == "type" || IDS.contains(&name.as_str()) {
-                Some(map.next_value()?)
-            } else {
-                map.next_value::<IgnoredAny>().map(|_| None)?
-            };
-            // A number is complete only if something follows it.
-            next = map.next_key()?;
-            self.0.extend(value.map(|value| (name, value)));
-        }
-        Ok(())
-    }
-}
 
 /// The schema of a struct.
 pub fn schema_of<T: PartialSchema>() -> Object {

@@ -132,11 +132,16 @@ fn retain_valid_entries(fields: &mut Fields, losses: &mut Vec<Detail>) {
 
 /// Reads the invalid line of a user as one without an email address and a username, which can only take access away.
 ///
-/// All its values count if only the address is invalid, because the user can choose that. Otherwise only its ids do.
+/// All its values count if only the type or the address is invalid, because the user can choose the address.
+/// Otherwise only its ids do.
 pub fn restrictions(
-    fields: Fields,
+    mut fields: Fields,
     read: fn(Fields, &mut Vec<Detail>) -> Result<ForeignUser, Error>,
 ) -> Option<ForeignLine> {
+    if !is_meant_as_user(&fields) {
+        return None;
+    }
+    fields.remove("type");
     let mut user = match read(with_valid_email(fields.clone()), &mut Vec::new()) {
         Ok(user) => user,
         Err(_) => read_ids(fields)?,
@@ -149,9 +154,20 @@ pub fn restrictions(
     is_identified.then(|| ForeignLine::User(user.into()))
 }
 
+/// True for the line of a user, also with a misspelled type.
+///
+/// An unknown type alone does not suffice: the `organisation` 42 must not suspend the user 42.
+fn is_meant_as_user(fields: &Fields) -> bool {
+    let name = fields.get("type").and_then(Value::as_str).unwrap_or_default().trim().to_lowercase();
+    match name.as_str() {
+        "" | "user" | "users" => true,
+        "permission" | "organization" | "role" => false,
+        _ => ["email", "username"].iter().any(|name| fields.contains_key(*name)),
+    }
+}
+
 /// Reads the valid ids in the invalid line of a user.
 fn read_ids(mut fields: Fields) -> Option<ForeignUser> {
-    take_user_type(&mut fields).then_some(())?;
     convert_numeric_ids(&mut fields);
     let parse_part = |part| parse(&with_valid_email(part)).ok();
     fields.retain(|name, value| {

@@ -4,7 +4,9 @@ mod fields;
 mod line;
 mod memberships;
 mod resources;
+mod scanner;
 mod summary;
+mod waiting;
 
 use garde::Validate;
 use janua_actors::request::context::Context;
@@ -26,22 +28,24 @@ use utoipa::openapi::schema::Object;
 use self::fields::Fields;
 use self::line::ImportLine;
 use self::resources::TenantImportLine;
+use self::scanner::Scanner;
 use self::summary::Imported;
+use self::waiting::{LineText, WaitingLines};
 
 /// Maximum number of lines of a request with `report`.
 const MAX_REPORTED_LINES: u64 = 10_000;
 
-/// Options of an import.
+/// Options of an import. A misspelled `dryRun` must not change accounts, so unknown ones are rejected.
 #[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
+#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[garde(allow_unvalidated)]
 pub struct ImportQuery {
     /// Returns the result of the import, and writes nothing.
     dry_run: bool,
     /// Adds `results`, with one entry for each line. The body then has at most 10,000 lines.
     report: bool,
-    /// Lets each line replace what it states of an existing user, organization, role or permission. An account that has
-    /// signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+    /// Lets each line replace what it states of an existing user, organization, role or permission. An account is
+    /// reset before its email address or credentials change. Without it, such a line is reported as `differs`.
     /// With it, a line that fails suspends its account.
     overwrite: bool,
     /// Suspends no user for the loss of a second factor. The password alone then sets up a new one.
@@ -83,8 +87,40 @@ trait LineFormat {
 struct ParsedLine {
     number: u64,
     content: ForeignLine,
-    /// The values that were left out; `None` for a line that the summary already has as failed.
-    losses: Option<Vec<Detail>>,
+    /// `None` for a line that the summary already has as failed.
+    valid: Option<ValidLine>,
+}
+
+/// The parts of a valid line that its result or a further attempt needs.
+struct ValidLine {
+    text: Vec<u8>,
+    /// The id of its user in the former system.
+    user: Option<String>,
+    /// The values that were left out.
+    losses: Vec<Detail>,
+}
+
+impl ParsedLine {
+    fn read<T: LineFormat>((number, text): LineText) -> Result<Self, Error> {
+        let mut losses = Vec::new();
+        let content = T::read(json::decode_fields(&text)?, &mut losses)?;
+        let user = match &content {
+            ForeignLine::User(user) => {
+                let account = &user.account;
+                account.former_id.clone().or_else(|| account.kept_id.map(|id| id.to_string()))
+            }
+            _ => None,
+        };
+        Ok(Self { number, content, valid: Some(ValidLine { text, user, losses }) })
+    }
+}
+
+/// The state of an import between its batches.
+struct Progress<'a> {
+    context: &'a Context,
+    import: RunningImport,
+    summary: Imported,
+    waiting: WaitingLines,
 }
 
 /// Idempotency record of an import.
@@ -120,6 +156,7 @@ async fn import<T: LineFormat>(
     let options = ImportOptions {
         overwrites: query.overwrite,
         allows_lost_factors: query.allow_lost_factors,
+        defers_conflicts: false,
     };
     let start = if query.dry_run {
         ImportStart::New(Users::of(tenant).begin_dry_run(options).await?)
@@ -142,44 +179,53 @@ async fn import<T: LineFormat>(
 
 async fn import_lines<T: LineFormat>(
     context: &Context,
-    mut import: RunningImport,
+    import: RunningImport,
     mut lines: Lines<T>,
     query: &ImportQuery,
 ) -> Result<Imported, Error> {
-    let mut summary = Imported::new(query.report);
+    let defers = import.can_defer_conflicts();
+    let summary = Imported::new(query.report);
+    let mut progress = Progress { context, import, summary, waiting: WaitingLines::default() };
     let mut batch = Vec::with_capacity(BATCH);
     let mut body = Sha256::new();
-    while let Some(line) = lines.next().await? {
+    loop {
+        let mut overlong = None::<Scanner>;
+        let next = lines.next_with(|bytes| overlong.get_or_insert_default().read(bytes));
+        let Some(line) = next.await? else { break };
         // Invalid lines wait for no command, and would occupy the thread.
         tokio::task::coop::consume_budget().await;
         add_line(&mut body, &line);
         if line.is_blank() {
             continue;
         }
-        if query.report && line.number() > MAX_REPORTED_LINES {
+        let number = line.number();
+        if query.report && number > MAX_REPORTED_LINES {
             let message = format!("must be one of the first {MAX_REPORTED_LINES} with `report`");
-            summary
-                .count_failure(line.number(), &Error::invalid(vec![Detail::new("line", message)]));
+            let error = Error::invalid(vec![Detail::new("line", message)]);
+            progress.summary.count_failure(number, &error);
             continue;
         }
-        let fields = line.content().and_then(json::decode_fields);
-        let mut losses = Vec::new();
-        let (content, losses) = match fields.and_then(|fields| T::read(fields, &mut losses)) {
-            Ok(content) => (Some(content), Some(losses)),
+        match line.content().and_then(|text| ParsedLine::read::<T>((number, text.into()))) {
+            Ok(parsed) => batch.push(parsed),
             Err(error) => {
-                summary.add_failure(line.number(), &error);
-                let fields = query.overwrite.then(|| fields::readable(line.bytes()));
-                (fields.and_then(T::read_restrictions), None)
+                progress.summary.add_failure(number, &error);
+                let fields = query.overwrite.then(|| {
+                    overlong.map_or_else(|| Scanner::fields_of(line.bytes()), Scanner::finish)
+                });
+                let content = fields.and_then(T::read_restrictions);
+                batch.extend(content.map(|content| ParsedLine { number, content, valid: None }));
             }
-        };
-        if let Some(content) = content {
-            batch.push(ParsedLine { number: line.number(), content, losses });
         }
         if batch.len() >= BATCH {
-            import_batch(context, &mut import, std::mem::take(&mut batch), &mut summary).await?;
+            progress.import_batch(std::mem::take(&mut batch), defers).await?;
+        }
+        if progress.waiting.is_full() {
+            progress.import_waiting::<T>().await?;
         }
     }
-    import_batch(context, &mut import, batch, &mut summary).await?;
+    progress.import_batch(batch, defers).await?;
+    progress.import_waiting::<T>().await?;
+    let Progress { import, mut summary, .. } = progress;
     summary.sort();
     let record = ImportRecord { body: digest(body), summary };
     let text = serde_json::to_string(&record)
@@ -188,26 +234,46 @@ async fn import_lines<T: LineFormat>(
     Ok(record.summary)
 }
 
-async fn import_batch(
-    context: &Context,
-    import: &mut RunningImport,
-    batch: Vec<ParsedLine>,
-    summary: &mut Imported,
-) -> Result<(), Error> {
-    let (lines, losses): (Vec<_>, Vec<_>) =
-        batch.into_iter().map(|line| ((line.number, line.content), line.losses)).unzip();
-    let numbers: Vec<u64> = lines.iter().map(|(number, _)| *number).collect();
-    let outcomes = import.import_batch(context, lines).await?;
-    for ((line, losses), outcome) in numbers.into_iter().zip(losses).zip(outcomes) {
-        let is_unapplied = outcome.losses.contains(&ImportLoss::Unapplied);
-        if let Some(losses) = losses {
-            summary.add_outcome(line, outcome, losses);
+impl Progress<'_> {
+    /// Imports a batch. With `defers`, a line with a conflict waits instead of failing.
+    async fn import_batch(&mut self, batch: Vec<ParsedLine>, defers: bool) -> Result<(), Error> {
+        let (lines, rest): (Vec<_>, Vec<_>) = batch
+            .into_iter()
+            .map(|line| ((line.number, line.content), (line.number, line.valid)))
+            .unzip();
+        let outcomes = self.import.import_batch(self.context, lines, defers).await?;
+        for ((number, valid), outcome) in rest.into_iter().zip(outcomes) {
+            let is_unapplied = outcome.losses.contains(&ImportLoss::Unapplied);
+            if let Some(ValidLine { text, user, losses }) = valid {
+                if defers
+                    && (outcome.result.is_conflict() || self.waiting.has_user(user.as_deref()))
+                {
+                    self.waiting.push(user, (number, text));
+                    continue;
+                }
+                self.summary.add_outcome(number, outcome, losses);
+            }
+            if is_unapplied {
+                self.summary.add_suspension(number);
+            }
         }
-        if is_unapplied {
-            summary.add_suspension(line);
-        }
+        Ok(())
     }
-    Ok(())
+
+    /// Repeats the waiting lines as long as one of them succeeds. The others then fail.
+    async fn import_waiting<T: LineFormat>(&mut self) -> Result<(), Error> {
+        let mut defers = true;
+        while self.waiting.count() > 0 {
+            let lines = self.waiting.take();
+            for chunk in lines.chunks(BATCH) {
+                let batch: Result<Vec<_>, _> =
+                    chunk.iter().cloned().map(ParsedLine::read::<T>).collect();
+                self.import_batch(batch?, defers).await?;
+            }
+            defers = self.waiting.count() < lines.len();
+        }
+        Ok(())
+    }
 }
 
 fn add_line(body: &mut Sha256, line: &Line) {

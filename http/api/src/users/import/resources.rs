@@ -165,8 +165,8 @@ fn organization(
     mut fields: Fields,
     losses: &mut Vec<Detail>,
 ) -> Result<ForeignOrganization, Error> {
-    // The defaults of `settings` and `roleMapping` may admit more than the refused values.
-    const ESSENTIAL: [&str; 4] = ["formerId", "name", "settings", "roleMapping"];
+    // The defaults of the last three may admit more than the refused values.
+    const ESSENTIAL: [&str; 5] = ["formerId", "name", "settings", "roleMapping", "omittedRemovals"];
     reject_unknown(&fields, &ORGANIZATION, "")?;
     if let Some(Value::Object(settings)) = fields.get("settings") {
         reject_unknown(settings, &SETTINGS, "settings.")?;
@@ -181,14 +181,32 @@ fn organization(
     for domain in line.domains.iter().flatten().filter_map(Value::as_object) {
         reject_unknown(domain, &DOMAIN, "domains.")?;
     }
-    let domains =
-        line.domains.map(|list| valid_entries(list, "domains", MAX_DOMAINS, losses, domain));
+    let mut joining = BTreeMap::new();
+    let domains = line.domains.map(|list| {
+        valid_entries(list, "domains", MAX_DOMAINS, losses, |entry, losses| {
+            let (name, domain) = domain(entry, losses)?;
+            joining.extend(domain.auto_join.map(|allows_joining| (name.clone(), allows_joining)));
+            Ok((name, domain.verified == Some(true)))
+        })
+    });
+    if let Some(count) = line.omitted_removals.filter(|count| *count > 0) {
+        let mut message = format!(
+            "the export lacks the addresses of removed members ({count}), so a connection admits them again"
+        );
+        // With `autoJoin`, each of them could return at once.
+        if joining.values().any(|allows_joining| *allows_joining) {
+            message += "; autoJoin is off until you turn it on";
+            joining.values_mut().for_each(|allows_joining| *allows_joining = false);
+        }
+        losses.push(Detail::new("omittedRemovals", message));
+    }
     Ok(ForeignOrganization {
         former_id: line.former_id.value()?,
         id: line.id.and_then(|id| id.parse().ok()),
         created: line.created_at.value()?,
         changes: changes.try_into()?,
         domains: domains.map(FromIterator::from_iter),
+        joining,
         role_mapping: line.role_mapping.map(role_mapping).transpose()?,
     })
 }
@@ -198,10 +216,13 @@ fn role_mapping(line: RoleMappingLine) -> Result<ImportedRoleMapping, Error> {
     Ok(ImportedRoleMapping { default_role: line.default_role.value()?, groups: keys.collect() })
 }
 
-fn domain(entry: Value, losses: &mut Vec<Detail>) -> Result<(String, bool), Error> {
+fn domain(entry: Value, losses: &mut Vec<Detail>) -> Result<(String, DomainLine), Error> {
     let Value::Object(mut fields) = entry else { return Err(invalid_entry("must be an object")) };
-    let line: DomainLine = without_invalid(&mut fields, &["domain"], losses, decode)?;
-    Ok((normalize_domain(&line.domain.value()?)?, line.verified == Some(true)))
+    let has_auto_join = fields.get("autoJoin").is_some_and(|value| !value.is_null());
+    let mut line: DomainLine = without_invalid(&mut fields, &["domain"], losses, decode)?;
+    // An invalid value must not keep the `true` of an earlier import.
+    line.auto_join = line.auto_join.or(has_auto_join.then_some(false));
+    Ok((normalize_domain(&line.domain.value()?)?, line))
 }
 
 /// A permission to be imported. It may replace a built-in one that can be deleted. An absent field changes nothing.
@@ -268,6 +289,10 @@ struct OrganizationLine {
     #[garde(skip)]
     #[schema(value_type = Option<Vec<DomainLine>>)]
     domains: Option<Vec<Value>>,
+    /// Number of removed members whose addresses an export of Janua lacks. Above 0, it turns `autoJoin` off.
+    #[garde(skip)]
+    #[schema(example = 0)]
+    omitted_removals: Option<u64>,
     /// The default role, and the roles of groups.
     #[garde(dive)]
     role_mapping: Option<RoleMappingLine>,
@@ -303,6 +328,7 @@ fn organization_id(text: &str, (): &()) -> garde::Result {
 
 /// A domain of an imported organization.
 #[derive(Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
 struct DomainLine {
     /// The part of email addresses after the `@`.
     #[garde(dive)]
@@ -310,4 +336,7 @@ struct DomainLine {
     /// True if the organization has proven that it owns the domain. It then manages the accounts of that domain.
     #[garde(skip)]
     verified: Option<bool>,
+    /// True if each user with a verified email address in the domain may join. It needs `verified`.
+    #[garde(skip)]
+    auto_join: Option<bool>,
 }

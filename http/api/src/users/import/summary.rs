@@ -13,6 +13,22 @@ const MAX_ERRORS: usize = 1000;
 const UNAPPLIED: &str =
     "The account is suspended, because it keeps values that the source may have replaced";
 
+/// The things that a reset ends, by the types of their events.
+const ENDED: [(&str, &str); 12] = [
+    ("access_key.revoked", "access keys"),
+    ("organization.connection_updated", "connections (disabled)"),
+    ("organization.invite_revoked", "invitations"),
+    ("organization.scim_token_revoked", "SCIM tokens"),
+    ("organization.setup_link_revoked", "setup links"),
+    ("session.revoked", "sessions"),
+    ("user.mfa_disabled", "the authenticator app"),
+    ("user.oauth_unlinked", "linked accounts"),
+    ("user.passkey_removed", "passkeys"),
+    ("user.password_removed", "the password"),
+    ("user.updated", "the phone number"),
+    ("webhook.disabled", "webhooks (disabled)"),
+];
+
 /// Result of an import. If the API key expires or is revoked during the import, the request fails
 /// with 401. Lines that were imported before remain.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -39,7 +55,7 @@ pub struct ImportError {
     #[schema(example = 17)]
     line: u64,
     /// Error code, as in the error responses of the API, or `differs` for a line that needs `overwrite`,
-    /// `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
+    /// `account_reset`, `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
     #[schema(example = "email_already_exists")]
     code: String,
     /// The reason. It begins with the name of the field if the user was imported without it.
@@ -222,6 +238,26 @@ fn describe(loss: ImportLoss) -> (&'static str, String) {
             );
         }
         ImportLoss::Unapplied => UNAPPLIED.into(),
+        ImportLoss::Reset(events) => {
+            let names = events.iter().map(|event| {
+                let known = ENDED.iter().find(|(name, _)| *name == event.as_str());
+                known.map_or(event.as_str(), |(_, words)| *words)
+            });
+            let ended = Vec::from_iter(names).join(", ");
+            let message =
+                format!("The credentials have changed, so the account is reset. Ended: {ended}");
+            return ("account_reset", message);
+        }
+        ImportLoss::ImportedFactor => {
+            let message = "The reset has ended a second factor of an earlier import, because the line does not state it";
+            return ("second_factor_lost", message.into());
+        }
+        ImportLoss::Joining(domain, reason) => {
+            format!(
+                "domains: autoJoin of {domain} stays off: {}",
+                Error::from(reason).in_one_line()
+            )
+        }
         ImportLoss::Release => {
             let message = "The account stays suspended, although its line has no cause; no import reactivates an account";
             return ("still_suspended", message.into());

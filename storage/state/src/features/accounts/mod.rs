@@ -15,6 +15,7 @@ use crate::frame::capability::{Capability, CommandType, RecordType};
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::identity::callbacks::Callbacks;
 use crate::identity::pictures::{self, Avatar};
 use crate::identity::users::{Changes, Profile, UPDATED, search};
 
@@ -36,7 +37,14 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<import::CustomRoleOrigin>(),
         RecordType::of::<import::OrganizationOrigin>(),
         RecordType::of::<import::FormerOrganizationId>(),
+        RecordType::of::<import::ImportedApp>(),
     ],
+    callbacks: Callbacks {
+        erase_user: Some(|context, user| Ok(import::ImportedApp::erase(context, user)?)),
+        // The record is no way into the account.
+        reset_account: Some(|_, _, _| Ok(())),
+        ..Callbacks::NONE
+    },
     ..Capability::EMPTY
 };
 

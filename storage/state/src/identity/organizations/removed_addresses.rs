@@ -6,6 +6,8 @@
 //! Decision: the rule belongs to the address, because the person could delete the account and create another one. The
 //! record therefore outlives the erasure of the account, and contains only a keyed hash.
 
+use std::ops::ControlFlow;
+
 use janua_base::encryption::mac;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -97,6 +99,19 @@ impl View<'_> {
             return Ok(false);
         };
         self.contains::<RemovedAddress>((organization, key.hash(email)))
+    }
+
+    /// The number of addresses that an organization has removed.
+    pub fn count_removed_addresses(
+        &self,
+        organization: OrganizationId,
+    ) -> Result<usize, StorageError> {
+        let mut count = 0;
+        self.scan::<RemovedAddress>(organization, None, |_| {
+            count += 1;
+            ControlFlow::Continue(())
+        })?;
+        Ok(count)
     }
 
     /// Rejects a removed address. Every way of joining that needs neither an invitation, the directory nor the backend

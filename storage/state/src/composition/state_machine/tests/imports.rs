@@ -3,6 +3,7 @@
 use janua_base::ids::OrganizationId;
 
 use super::*;
+use crate::features::accounts::Delete;
 use crate::features::accounts::import::{
     Import, ImportLoss, ImportOptions, ImportResult, ImportedLine, ImportedMembership,
     ImportedOrganization, ImportedPermission, ImportedRole, ImportedUser, Protections,
@@ -59,6 +60,7 @@ fn product(name: &str, is_complete: bool) -> Import {
         changes: organizations::Changes { name: name.clone(), settings, ..Default::default() },
         domains: Some(Vec::from_iter(is_complete.then_some(domain))),
         role_mapping: None,
+        joining: [("acme.example".into(), is_complete)].into(),
     };
     let permissions = Some(Permissions::from_iter([PAY]));
     let role = ImportedRole {
@@ -125,4 +127,38 @@ fn without_overwriting_each_type_only_reports_its_difference() {
     }
     assert_eq!(world.events().len(), events);
     assert!(world.get::<Member>((acme(), user(1))).is_some());
+}
+
+/// The line of a user with the email address of a number.
+fn line(number: u8, address: u8) -> ImportedUser {
+    let former_id = Some(number.to_string());
+    ImportedUser { former_id, ..ImportedUser::with_email(user(number), email(address)) }
+}
+
+fn overwrite(line: ImportedUser, defers_conflicts: bool) -> Import {
+    let options = ImportOptions { overwrites: true, defers_conflicts, ..ImportOptions::default() };
+    Import { options, ..Import::of_users([line]) }
+}
+
+#[test]
+fn a_conflict_suspends_unless_its_line_is_sent_again() {
+    let mut world = World::new();
+    world.propose(Import::of_users([line(1, 1), line(2, 2)])).expect("two accounts");
+    for defers in [true, false] {
+        let outcomes = world.propose(overwrite(line(1, 2), defers)).expect("an import");
+        assert_eq!(outcomes[0].result, ImportResult::EmailTaken);
+        assert_eq!(world.user(1).suspended_by.is_empty(), defers);
+    }
+}
+
+#[test]
+fn a_new_address_resets_an_account_that_has_never_signed_in() {
+    let mut world = World::new();
+    let with_app = ImportedUser { totp_seed: Some(encrypted(b"seed")), ..line(1, 1) };
+    world.propose(Import::of_users([with_app])).expect("an account");
+    let outcome = world.propose(overwrite(line(1, 2), false)).expect("an import").remove(0);
+    let reset = ImportLoss::Reset(["user.mfa_disabled".into()].into());
+    assert_eq!(outcome.losses, [reset, ImportLoss::ImportedFactor]);
+    assert!(outcome.is_suspended && !outcome.has_app);
+    world.propose(Delete { user: user(1) }).expect("a deletion");
 }

@@ -15,6 +15,7 @@ mod role_mapping;
 mod users;
 
 pub use definitions::{CustomRoleOrigin, ImportedPermission, ImportedRole};
+use janua_base::codec::Since;
 use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
@@ -25,6 +26,7 @@ pub use organizations::{FormerOrganizationId, ImportedOrganization};
 pub use outcome::{ImportLoss, ImportOutcome, ImportResult};
 pub use role_mapping::ImportedRoleMapping;
 use serde::{Deserialize, Serialize};
+pub(super) use users::ImportedApp;
 pub use users::{ImportedUser, Protections};
 
 use crate::frame::authorization::Authorization;
@@ -54,6 +56,9 @@ pub struct ImportOptions {
     pub overwrites: bool,
     /// True if the loss of a second factor suspends no account.
     pub allows_lost_factors: bool,
+    /// True if the caller sends each line with a [conflict](ImportResult::is_conflict) again, so that it suspends nobody yet.
+    #[serde(with = "Since::<4>")]
+    pub defers_conflicts: bool,
 }
 
 /// Imports permissions, organizations, roles and users.
@@ -75,13 +80,18 @@ impl Command for Import {
             if !outcomes.is_empty() && (!context.has_room() || line.is_large()) {
                 break;
             }
-            outcomes.push(line.import(context, self.options)?);
+            let Some(outcome) = line.import_if_room(context, self.options, outcomes.is_empty())?
+            else {
+                break;
+            };
+            outcomes.push(outcome);
         }
         Ok(outcomes)
     }
 }
 
-/// The records that the earlier batches of a dry run would have written, up to their last line that is no user.
+/// The records that the earlier batches of a dry run would have written: up to their last line that is no user, and
+/// for each user who changes a login name.
 #[derive(Default)]
 pub struct DryRunWrites(Overlay);
 
@@ -99,20 +109,42 @@ impl Import {
         if earlier.0.len() > MAX_DRY_RUN_WRITES {
             return Err(Rejection::TooManyChanges.into());
         }
+        let keeps_renames = self.options.overwrites && earlier.0.len() < MAX_DRY_RUN_WRITES / 2;
         let mut transaction = Transaction::new(records).with_writes(std::mem::take(&mut earlier.0));
         version::raise(&mut transaction, data_version)?;
         let mut context = ApplyContext::new(&mut transaction, tenant, now, authorization);
         let mut outcomes = Vec::with_capacity(self.lines.len());
+        let mut accepted = context.savepoint();
+        let mut renames = Vec::new();
         for line in self.lines {
             let is_resource = line.user().is_none();
-            outcomes.push(line.import(&mut context, self.options)?);
+            let is_rename = match line.user() {
+                Some(user) if keeps_renames => user.changes_login_name(&context.view())?,
+                _ => false,
+            };
+            let rename = is_rename.then(|| line.clone());
+            let Some(outcome) =
+                line.import_if_room(&mut context, self.options, outcomes.is_empty())?
+            else {
+                break;
+            };
+            renames.extend(rename.filter(|_| outcome.result == ImportResult::Updated));
+            outcomes.push(outcome);
             if is_resource {
                 context.accept();
+                accepted = context.savepoint();
+                renames.clear();
             }
             if !context.has_room() {
                 break;
             }
         }
+        // A later batch may take the names that these users give up. The memory does not suffice for all users.
+        context.roll_back(accepted);
+        for line in renames {
+            line.import(&mut context, self.options)?;
+        }
+        context.accept();
         earlier.0 = transaction.finish().writes;
         Ok(outcomes)
     }
@@ -127,6 +159,27 @@ impl ImportedLine {
     fn is_large(&self) -> bool {
         let memberships = self.user().and_then(|user| user.memberships.as_ref());
         memberships.is_some_and(|all| all.len() > MANY_MEMBERSHIPS)
+    }
+
+    /// Imports the line, or returns `None` if it must begin the next log entry.
+    ///
+    /// A reset without room leaves its rest to a background job, so the outcome could not name all that has ended.
+    fn import_if_room(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        options: ImportOptions,
+        is_first: bool,
+    ) -> Result<Option<ImportOutcome>, ApplyError> {
+        if is_first || !options.overwrites || context.version()? < 4 {
+            return self.import(context, options).map(Some);
+        }
+        let savepoint = context.savepoint();
+        let outcome = self.import(context, options)?;
+        if outcome.result == ImportResult::Updated && !context.has_room() {
+            context.roll_back(savepoint);
+            return Ok(None);
+        }
+        Ok(Some(outcome))
     }
 
     fn import(

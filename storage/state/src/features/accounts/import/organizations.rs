@@ -1,5 +1,8 @@
 //! Import of organizations, with their settings, domains and role mappings.
 
+use std::collections::BTreeMap;
+
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
@@ -13,7 +16,7 @@ use crate::frame::context::ApplyContext;
 use crate::frame::record::{Bound, Record};
 use crate::frame::view::View;
 use crate::identity::organizations::{Changes, Create, Organization, Removal, SlugOwner, Update};
-use crate::identity::single_sign_on::{AddDomain, Domain, RemoveDomain};
+use crate::identity::single_sign_on::{AddDomain, Domain, RemoveDomain, UpdateDomain};
 
 /// The id of an imported organization, by its former id. The organization may have been deleted since.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +53,9 @@ pub struct ImportedOrganization {
     /// All domains that the source has, each once.
     pub domains: Option<Vec<AddDomain>>,
     pub role_mapping: Option<ImportedRoleMapping>,
+    /// The domains for which the line states whether their users may join.
+    #[serde(with = "Since::<4>")]
+    pub joining: BTreeMap<String, bool>,
 }
 
 impl ImportedOrganization {
@@ -131,6 +137,11 @@ impl ImportedOrganization {
     ) -> Result<(), ApplyError> {
         if let Some(domains) = &self.domains {
             set_domains(context, id, domains, losses)?;
+        }
+        for (domain, &allows_joining) in &self.joining {
+            let update = UpdateDomain { domain: domain.clone(), allows_joining };
+            let rejection = rejection_of(context.apply_in(id, update))?.filter(|_| allows_joining);
+            losses.extend(rejection.map(|reason| ImportLoss::Joining(domain.clone(), reason)));
         }
         self.role_mapping.as_ref().map_or(Ok(()), |mapping| mapping.set(context, id, losses))
     }

@@ -36,6 +36,13 @@ pub enum ImportResult {
     Rejected(Rejection),
 }
 
+impl ImportResult {
+    /// True if another account has a login name of the line. A later line may give that name up.
+    pub fn is_conflict(&self) -> bool {
+        matches!(self, Self::EmailTaken | Self::UsernameTaken)
+    }
+}
+
 /// A value of a line that was left out or replaced. An organization is named by its former id. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ImportLoss {
@@ -71,6 +78,12 @@ pub enum ImportLoss {
     RoleMapping(Rejection),
     /// The line has failed, so the account is suspended.
     Unapplied,
+    /// The account was reset. Each thing that has ended is named by the type of its event.
+    Reset(BTreeSet<String>),
+    /// The reset has ended a factor of an earlier import, and the line does not show that the source has removed it.
+    ImportedFactor,
+    /// Nobody may join by this domain, although the line allows it.
+    Joining(String, Rejection),
 }
 
 /// Reply for one line.

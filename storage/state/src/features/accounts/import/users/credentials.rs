@@ -2,15 +2,12 @@
 
 use janua_base::upstream_account::Account;
 
-use super::{ImportLoss, ImportedUser, change, id_of, load, record_update};
+use super::{ImportLoss, ImportedApp, ImportedUser, change, id_of, load, record_update};
 use crate::features::accounts::UpdateAccount;
-use crate::features::accounts::administration::reset_without_notice;
 use crate::features::{mfa, passkeys};
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
 use crate::identity::linked_accounts::Identity;
-use crate::identity::proofs;
-use crate::identity::sessions::{self, EndReason};
 use crate::identity::users::User;
 
 impl ImportedUser {
@@ -32,8 +29,19 @@ impl ImportedUser {
             return Ok(());
         }
         context.roll_back(savepoint);
-        let mut user = before.clone();
-        end_access(context, &mut user)?;
+        if context.version()? < 4 {
+            return self.reset_v3(context, before.clone(), losses);
+        }
+        self.reset(context, before, losses)
+    }
+
+    /// Saves an account that was reset, and gives it the credentials of the line.
+    pub(super) fn set_credentials_after_reset(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        mut user: User,
+        losses: &mut Vec<ImportLoss>,
+    ) -> Result<(), ApplyError> {
         // The next login must not report the loss of a password that the line brings back.
         user.password_removed &= self.password.is_none() && self.password_migration != Some(true);
         user.save(context)?;
@@ -100,6 +108,9 @@ impl ImportedUser {
                     && mfa::remove_imported_app(context, user)?
             }
         };
+        if has_other_app {
+            ImportedApp::record(context, user)?;
+        }
         let mut fields = Vec::from_iter(has_other_app.then_some("totpSecret"));
         if let Some(list) = self.passkeys.clone() {
             fields.extend(passkeys::import(context, id_of(user), list)?.then_some("passkeys"));
@@ -109,22 +120,6 @@ impl ImportedUser {
         }
         Ok(fields)
     }
-}
-
-/// Ends everything that the credentials of an account have led to. The caller saves the user.
-fn end_access(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
-    if user.devices.is_empty() {
-        proofs::revoke_tokens(context, user)?;
-    } else if user.ldap.is_some() {
-        // The directory verifies the password, so a reset cannot end it.
-        sessions::end_all(context, user, None, EndReason::Revoked)?;
-        proofs::revoke_tokens(context, user)?;
-        mfa::remove_imported_app(context, user)?;
-        passkeys::import(context, id_of(user), Vec::new())?;
-    } else {
-        reset_without_notice(context, user)?;
-    }
-    Ok(())
 }
 
 /// Links these accounts at providers, and unlinks all others. Returns true if this is a change.

@@ -1,6 +1,7 @@
 //! Import of an account: the search for it, its creation, and its profile.
 
 mod credentials;
+mod reset;
 mod suspension;
 mod v3;
 
@@ -12,6 +13,7 @@ use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
+pub(in crate::features::accounts) use reset::ImportedApp;
 use serde::{Deserialize, Serialize};
 pub use suspension::Protections;
 
@@ -155,7 +157,7 @@ impl ImportedUser {
                 outcome.result
             }
         };
-        if !is_v3 && !options.overwrites {
+        if (!is_v3 && !options.overwrites) || (options.defers_conflicts && failure.is_conflict()) {
             return Ok(failure.into());
         }
         let restrict = if is_v3 { Self::restrict_v3 } else { Self::restrict };
@@ -163,6 +165,17 @@ impl ImportedUser {
             restrict(&self, context, options, &user, losses)
         })?;
         Ok(ImportOutcome { losses: outcome.losses, ..failure.into() })
+    }
+
+    /// True if the line gives an existing account another email address or username, or removes one.
+    pub(super) fn changes_login_name(&self, view: &View<'_>) -> Result<bool, ApplyError> {
+        let holders = Holders::find(view, self)?;
+        let found = self.find(view, holders.email.as_ref().or(holders.username.as_ref()))?;
+        Ok(found.is_some_and(|User { profile, .. }| {
+            change(&self.email, self.has_no_email).is_some_and(|new| new != profile.email)
+                || change(&self.username, self.has_no_username)
+                    .is_some_and(|new| new != profile.username)
+        }))
     }
 
     /// Suspends the account of a failed line, and ends the memberships that the line lacks.
@@ -294,7 +307,12 @@ impl ImportedUser {
                     ..UpdateAccount::of(id)
                 };
                 update.apply(context)?;
-                let user = self.set_access(context, options, &load(context, id)?, losses)?;
+                let with_factor = losses.contains(&ImportLoss::ImportedFactor).then(|| {
+                    let protections = Protections { has_second_factor: true, ..self.protections };
+                    Self { protections, ..self.clone() }
+                });
+                let line = with_factor.as_ref().unwrap_or(self);
+                let user = line.set_access(context, options, &load(context, id)?, losses)?;
                 if user.required_actions != before.required_actions {
                     record_update(context, id, &["requiredActions"]);
                 }

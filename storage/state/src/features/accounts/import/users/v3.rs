@@ -1,14 +1,31 @@
-//! The rule of data version 3 for a failed line: it suspends the account only if its credentials, groups or
-//! `appMetadata` differ.
+//! The rules of data version 3. A failed line suspends the account only if its credentials, groups or `appMetadata`
+//! differ. Changed credentials reset only an account with a known device, and the outcome does not name the losses.
 
 use super::super::rejection_of;
+use super::reset::end_access;
 use super::{ImportLoss, ImportOptions, ImportedUser, id_of, memberships};
 use crate::features::accounts::UpdateAccount;
 use crate::frame::command::{ApplyError, Command};
 use crate::frame::context::ApplyContext;
+use crate::identity::proofs;
 use crate::identity::users::User;
 
 impl ImportedUser {
+    /// Resets an account that has a known device, and gives it the credentials of the line.
+    pub(super) fn reset_v3(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        mut user: User,
+        losses: &mut Vec<ImportLoss>,
+    ) -> Result<(), ApplyError> {
+        if user.devices.is_empty() {
+            proofs::revoke_tokens(context, &user)?;
+        } else {
+            end_access(context, &mut user)?;
+        }
+        self.set_credentials_after_reset(context, user, losses)
+    }
+
     /// Takes access away from an account whose line has failed.
     pub(super) fn restrict_v3(
         &self,
