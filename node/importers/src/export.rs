@@ -49,6 +49,8 @@ pub trait Source {
 pub struct TenantData {
     /// The protections that these files do not show. The import then needs the operator's permission.
     pub hidden: Option<HiddenProtections>,
+    /// True if the export is known to have every user of its source, so that a missing one was deleted.
+    pub has_all_users: bool,
     /// True if the import turns on `usernames.emailOptional`.
     pub needs_optional_email: bool,
     /// The domain of the passkeys, unless it is the host of the source.

@@ -80,6 +80,8 @@ pub struct Firebase {
     /// True if the number of users is checked. Only that reveals a forged row of a CSV file.
     is_counted: bool,
     has_csv: bool,
+    /// True after the JSON file of `auth:export`, which has no filter and closes its list only after the last user.
+    has_all_users: bool,
 }
 
 impl Firebase {
@@ -97,6 +99,7 @@ impl Firebase {
             config: config.map(|path| read_file(path, parse)).transpose()?,
             is_counted,
             has_csv: false,
+            has_all_users: false,
         })
     }
 
@@ -190,7 +193,10 @@ impl Source for Firebase {
         }
         read_json(input, &["users"], |item| match item {
             Item::Element(record) => self.user(&record).map(&mut *sink),
-            Item::Object(file) if file["users"].is_array() && file["realm"].is_null() => Ok(()),
+            Item::Object(file) if file["users"].is_array() && file["realm"].is_null() => {
+                self.has_all_users = true;
+                Ok(())
+            }
             Item::Object(_) => Err(other_format()),
         })
     }
@@ -198,7 +204,7 @@ impl Source for Firebase {
     fn finish(&mut self) -> Result<TenantData, &'static str> {
         let remedy = "Import the JSON file of `firebase auth:export users.json`";
         let hidden = HiddenProtections::of(false, self.has_csv, remedy);
-        Ok(TenantData { hidden, ..TenantData::default() })
+        Ok(TenantData { hidden, has_all_users: self.has_all_users, ..TenantData::default() })
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::io::BufRead;
 
+use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -78,7 +79,8 @@ impl ExportedLine {
 /// The values of a user that a summary names or counts.
 fn reported_user(line: &Value) -> ExportedUser {
     let id = ["formerId", "externalId", "id"].into_iter().find_map(|name| text(&line[name]));
-    ExportedUser::from(ImportLine {
+    let is_kept = |id: &String| line["formerId"].is_null() && id.starts_with(UserId::PREFIX);
+    let user = ExportedUser::from(ImportLine {
         external_id: id.unwrap_or_default(),
         email: text(&line["email"]),
         username: text(&line["username"]),
@@ -86,7 +88,8 @@ fn reported_user(line: &Value) -> ExportedUser {
         totp_secret: text(&line["totpSecret"]),
         identities: Deserialize::deserialize(&line["identities"]).unwrap_or_default(),
         ..ImportLine::default()
-    })
+    });
+    ExportedUser { kept_id: text(&line["id"]).filter(is_kept), ..user }
 }
 
 /// Files from `janua users export` or from a script. The node judges each line, so they pass unchanged.

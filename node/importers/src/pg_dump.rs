@@ -11,13 +11,24 @@ use serde_json::Value;
 use crate::input::{FileError, Input, next_visible_byte};
 use crate::unreadable::{decode, read_line};
 
-/// Passes each row of the `tables` to `visit`, as an object of texts and nulls. Returns the tables that it has found.
+/// The comment with which `pg_dump` ends its output.
+const LAST_COMMENT: &str = "PostgreSQL database dump complete";
+
+/// The facts about a whole file.
+pub struct Dump<'t> {
+    /// The requested tables that it has.
+    pub tables: BTreeSet<&'t str>,
+    /// True if it has the last comment. Otherwise it may be cut between two `INSERT` statements.
+    pub is_complete: bool,
+}
+
+/// Passes each row of the `tables` to `visit`, as an object of texts and nulls.
 pub fn read<'t>(
     input: Input,
     tables: &[&'t str],
     mut visit: impl FnMut(&str, Value),
-) -> Result<BTreeSet<&'t str>, FileError> {
-    let mut sql = Lexer { input, headings: BTreeSet::new() };
+) -> Result<Dump<'t>, FileError> {
+    let mut sql = Lexer { input, headings: BTreeSet::new(), is_complete: false };
     let mut found = BTreeSet::new();
     while let Some(first) = sql.next()? {
         let is_copy = first.is_word("copy");
@@ -53,7 +64,7 @@ pub fn read<'t>(
         }
     }
     found.extend(tables.iter().copied().filter(|table| sql.headings.contains(*table)));
-    Ok(found)
+    Ok(Dump { tables: found, is_complete: sql.is_complete })
 }
 
 /// Reads the table in `-- Data for Name: users; Type: TABLE DATA; Schema: auth; Owner: …`.
@@ -85,6 +96,7 @@ struct Lexer {
     input: Input,
     /// The tables that comments have announced. With `INSERT`, an empty table has only this comment.
     headings: BTreeSet<String>,
+    is_complete: bool,
 }
 
 impl Lexer {
@@ -177,6 +189,7 @@ impl Lexer {
                 (b'-', Some(b'-')) | (b'\\', _) => {
                     let comment = read_line(&mut self.input)?.unwrap_or_default();
                     self.headings.extend(table_of_heading(&comment));
+                    self.is_complete |= comment.trim_end().ends_with(LAST_COMMENT);
                     continue;
                 }
                 (b'/', Some(b'*')) => {

@@ -69,6 +69,8 @@ pub struct Supabase {
     now: Timestamp,
     /// True if a user lacks the column `banned_until`.
     hides_bans: bool,
+    /// True if a complete dump has `auth.users`.
+    has_all_users: bool,
     /// The tables that the files contain.
     tables: BTreeSet<&'static str>,
     /// Pairs of provider and subject, by the id of the user.
@@ -89,7 +91,7 @@ impl Source for Supabase {
                 Ok(())
             });
         }
-        let tables =
+        let pg_dump::Dump { tables, is_complete } =
             pg_dump::read(input, &[USERS, IDENTITIES, FACTORS], |table, row| match table {
                 USERS => {
                     self.hides_bans |= row.get("banned_until").is_none();
@@ -98,6 +100,7 @@ impl Source for Supabase {
                 IDENTITIES => self.add_identity(&row),
                 _ => self.add_factor(&row),
             })?;
+        self.has_all_users |= is_complete && tables.contains(USERS);
         self.tables.extend(&tables);
         if tables.is_empty() {
             return Err(FileError::new(
@@ -114,7 +117,7 @@ impl Source for Supabase {
         let remedy =
             "Import a complete pg_dump of auth.users, auth.identities and auth.mfa_factors";
         let hidden = HiddenProtections::of(self.hides_bans, !self.tables.contains(FACTORS), remedy);
-        Ok(TenantData { hidden, ..TenantData::default() })
+        Ok(TenantData { hidden, has_all_users: self.has_all_users, ..TenantData::default() })
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -141,6 +144,7 @@ impl Default for Supabase {
         Self {
             now,
             hides_bans: false,
+            has_all_users: false,
             tables: BTreeSet::new(),
             identities: HashMap::new(),
             factors: HashMap::new(),

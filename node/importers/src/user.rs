@@ -30,6 +30,8 @@ pub struct ExportedUser {
     /// Index of the file, for a source whose files can have different fields.
     pub file: usize,
     pub line: ImportLine,
+    /// The id of Janua that identifies the user instead of `line.external_id`.
+    pub kept_id: Option<String>,
     /// Accounts at providers, with the names that the source has for them.
     pub identities: Vec<ExportedIdentity>,
     /// True if the export would show each account at a provider.
@@ -235,6 +237,7 @@ pub enum Code {
     RightsGained,
     Renamed,
     NoOwner,
+    AccountReset,
     StillSuspended,
     Differs,
 }

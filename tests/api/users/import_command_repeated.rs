@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use janua_tests::command::Janua;
 use janua_tests::second_factors::App;
 use janua_tests::{Node, wait};
 use reqwest::Method;
@@ -96,8 +97,11 @@ async fn a_secret_that_is_supplied_by_the_guide_outlasts_the_next_import() {
     let node = Node::start().await;
     let secret = "NJQW45LBGBZWC3LQNRSTA43FMVSDAYTP";
     command_of_guide(&node, "auth0").run().await.expect_success();
-    let line =
-        json!({ "externalId": "auth0|legacy-2", "email": "bo@example.com", "totpSecret": secret });
+    let export = Janua::command(["users", "export"]).against(&node).run().await.expect_success();
+    let line = export.stdout.lines().find(|line| line.contains("auth0|legacy-2")).unwrap();
+    let mut line: Value = serde_json::from_str(line).unwrap();
+    line["totpSecret"] = secret.into();
+    line["suspended"] = Value::Null;
     import_content(&node, "janua", line.to_string()).await;
     manage(&node, Method::POST, "bo", "/reactivate", json!({})).await;
     let again = result(&command_of_guide(&node, "auth0").and(OVERWRITE).run().await);
@@ -246,10 +250,93 @@ async fn a_repetition_completes_an_import_that_was_killed() {
 async fn a_repetition_ends_a_password_whose_new_hash_is_of_an_unknown_hasher() {
     let node = Node::start().await;
     let hash = "$2b$06$jPbzZuvUychYvFxm9tQ5hOixSVweJG9/wVh5dGehNckosP43a4PT.";
-    for (hasher, problems) in [("bcrypt", &[][..]), ("bcrypt_peppered", &["password_lost"])] {
+    for (hasher, problems) in
+        [("bcrypt", &[][..]), ("bcrypt_peppered", &["password_lost", "account_reset"])]
+    {
         let header = "id,primary_email_address,password_digest,password_hasher";
         let file = format!("{header}\n1,ada@example.com,{hash},{hasher}\n");
         assert_eq!(codes(&import_content(&node, "clerk", file).await), problems);
         assert_eq!(user(&node, "ada").await["hasPassword"], problems.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn a_user_takes_the_former_address_of_a_line_in_a_later_request() {
+    let node = Node::start().await;
+    let file = node.directory().join("lines");
+    let kept = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq";
+    let run = async |names: [&str; 3], options: &[&str]| {
+        let line =
+            |id: &str, name: &str| json!({ "id": id, "email": format!("{name}@example.com") });
+        let mut lines = vec![line("first", names[0]), line("second", names[1])];
+        lines.extend((0..2000).map(|id| line(&id.to_string(), &id.to_string())));
+        lines.push(line(kept, names[2]));
+        fs::write(&file, String::from_iter(lines.iter().map(|line| format!("{line}\n")))).unwrap();
+        let command = options.iter().fold(import(&node, "janua", &file), Janua::and);
+        result(&command.run().await.expect_success())
+    };
+    run(["ada", "bo", "cy"], &[]).await;
+    for options in [&[OVERWRITE, "--dry-run"][..], &[OVERWRITE]] {
+        let summary = run(["bo", "cy", "di"], options).await;
+        assert_eq!([&summary["updated"], &summary["suspended"]], [3, 0], "{options:?}");
+    }
+    assert_eq!(user(&node, "bo").await["formerId"], "first");
+}
+
+/// Returns a complete export of a source with these users, and one that may be a part.
+fn exports(source: &str, names: &[&str]) -> [String; 2] {
+    let users = |id: &str| {
+        let user = |name: &&str| json!({ id: name, "email": format!("{name}@example.com") });
+        Vec::from_iter(names.iter().map(user))
+    };
+    match source {
+        "firebase" => [json!({ "users": users("localId") }), json!(users("localId"))]
+            .map(|file| file.to_string()),
+        "keycloak" => {
+            let mut users = users("id");
+            users.iter_mut().for_each(|user| user["enabled"] = true.into());
+            let part = json!({ "realm": "shop", "users": users });
+            [json!({ "realm": "shop", "users": users, "clients": [] }), part]
+                .map(|it| it.to_string())
+        }
+        "supabase" => {
+            let row = |name: &&str| {
+                format!(
+                    "INSERT INTO auth.users (id, email) VALUES ('{name}', '{name}@example.com');\n"
+                )
+            };
+            let rows = String::from_iter(names.iter().map(row));
+            [format!("{rows}--\n-- PostgreSQL database dump complete\n--\n"), rows]
+        }
+        _ => {
+            let lines = String::from_iter(users("user_id").iter().map(|user| format!("{user}\n")));
+            [lines.clone(), lines]
+        }
+    }
+}
+
+#[tokio::test]
+async fn only_a_complete_export_suspends_the_users_whom_it_lacks() {
+    for source in ["auth0", "firebase", "keycloak", "supabase"] {
+        let node = Node::start().await;
+        let file = node.directory().join("export");
+        let run = async |names: &[&str], is_complete: bool| {
+            fs::write(&file, &exports(source, names)[usize::from(!is_complete)]).unwrap();
+            let mut command = import(&node, source, &file).and(OVERWRITE).and(ALLOW);
+            // Only the number shows that a file of Auth0 is complete.
+            if is_complete && source == "auth0" {
+                command = command.and(format!("--expect-users={}", names.len()));
+            }
+            command.run().await
+        };
+        run(&["ada", "bo", "cy"], true).await.expect_success();
+        run(&["ada", "bo"], false).await.expect_success();
+        run(&["ada"], true).await.expect_failure(2, "another instance");
+        assert_eq!(get(&node, "/users?status=suspended").await["totalCount"], 0, "{source}");
+
+        let summary = result(&run(&["ada", "bo"], true).await.expect_success());
+        assert!(codes(&summary).contains(&"deleted"), "{summary}");
+        assert_eq!(get(&node, "/users?status=suspended").await["totalCount"], 1, "{source}");
+        assert_eq!(user(&node, "cy").await["status"], "suspended", "{source}");
     }
 }

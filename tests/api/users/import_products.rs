@@ -70,7 +70,7 @@ async fn a_product_leaves_clerk_closed_and_moves_on_unchanged() {
         json!([acme["metadata"], acme["maxMembers"], globex["maxMembers"]]),
         json!([{ "tier": "gold" }, 3, null])
     );
-    let domains = json!([{ "domain": "acme-labs.example", "verified": true }, { "domain": "acme.example", "verified": false }]);
+    let domains = json!([{ "domain": "acme-labs.example", "verified": true, "autoJoin": false }, { "domain": "acme.example", "verified": false, "autoJoin": false }]);
     assert_eq!((&acme["domains"], &globex["settings"]["ssoFallback"]), (&domains, &json!(false)));
     assert_eq!(
         json!([export.roles("user_ada"), export.roles("user_di")]),
@@ -200,7 +200,7 @@ async fn roles_of_auth0_open_no_endpoint_and_never_merge() {
     assert_eq!([&export.roles("auth0|ada")[0], &export.roles("auth0|cy")[0]], ["owner", "viewer"]);
     assert_eq!(
         export.line("org_initech")["domains"],
-        json!([{ "domain": "shared.example", "verified": false }])
+        json!([{ "domain": "shared.example", "verified": false, "autoJoin": false }])
     );
     assert_eq!(export.line("org_globex")["domains"][1]["verified"], false);
 
@@ -336,7 +336,7 @@ async fn what_clerk_takes_away_ends_and_its_file_alone_lifts_nothing() {
     assert_eq!(json!([ada["passwordHash"], ada["identities"]]), json!([null, []]));
     assert_eq!(
         export.line("org_acme")["domains"][2],
-        json!({ "domain": "globex.example", "verified": true })
+        json!({ "domain": "globex.example", "verified": true, "autoJoin": false })
     );
     assert_eq!(
         run(import(&node, "clerk", &csv).and("--allow-lost-factors"), &node).await["suspended"],
@@ -391,6 +391,6 @@ async fn a_failed_domain_of_workos_stays_unverified_and_roles_of_a_directory_are
     let summary = run(source.import().await, &node).await;
     assert!(summary["notImported"].to_string().contains("Map its groups"), "{summary}");
     let export = Export::of(&node, "default").await;
-    let unverified = json!({ "domain": "acme.example", "verified": false });
+    let unverified = json!({ "domain": "acme.example", "verified": false, "autoJoin": false });
     assert!(export.line("org_acme")["domains"].as_array().unwrap().contains(&unverified));
 }

@@ -102,7 +102,35 @@ async fn the_login_rules_of_a_realm_restrict_its_clients() {
         import.against(&node).run().await.expect_success();
         let document: Value = serde_json::from_slice(&fs::read(&output).unwrap()).unwrap();
         assert_eq!(document["clients"]["shop"]["access"], access, "{realm}");
+        fs::remove_file(&output).unwrap();
     }
+}
+
+#[tokio::test]
+async fn an_import_replaces_no_file_with_other_content() {
+    let node = Node::start().await;
+    let [realm, file] = ["realm.json", "realm.yaml"].map(|name| node.directory().join(name));
+    fs::copy(workspace().join("tests/api/users/exports/keycloak-roles.json"), &realm).unwrap();
+    let import = |option: &str| {
+        let import = Janua::command(["users", "import", "--from", "keycloak", option]);
+        import.and(&realm).against(&node)
+    };
+    for _ in 0..2 {
+        import("--dry-run").and("--configuration").and(&file).run().await.expect_success();
+    }
+    let edited = fs::read_to_string(&file).unwrap() + "# Reviewed\n";
+    fs::write(&file, &edited).unwrap();
+    for option in ["--dry-run", "--overwrite"] {
+        for path in [&file, &realm] {
+            let refused = import(option).and("--configuration").and(path).run().await;
+            refused.expect_failure(2, "other content");
+        }
+        import(option).and("--report").and(&realm).run().await.expect_failure(2, "would replace");
+    }
+    assert_eq!(fs::read_to_string(&file).unwrap(), edited);
+    assert_eq!(node.manage(Method::GET, "/users", Value::Null).await.data()["totalCount"], 0);
+    fs::write(&file, edited.replace("# Reviewed\n", "")).unwrap();
+    import("--overwrite").and("--configuration").and(&file).run().await.expect_success();
 }
 
 /// `tests/long/migrations` compares all claims of this realm with those of a real Keycloak.

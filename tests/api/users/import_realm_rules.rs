@@ -70,7 +70,8 @@ impl MovedRealm {
             Janua::command([&["users", "import", "--from", "keycloak"][..], options].concat());
         let import = import.and(&input).and("--configuration").and(&output);
         let report = import.against(&node).run().await.expect_success().stdout;
-        let document = serde_json::from_slice(&fs::read(output).expect("a file")).expect("JSON");
+        let document = serde_json::from_slice(&fs::read(&output).expect("a file")).expect("JSON");
+        fs::remove_file(output).expect("a file");
         let moved = Self { node, report, document };
         moved.apply().await;
         moved

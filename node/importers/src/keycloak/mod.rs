@@ -301,6 +301,8 @@ impl Keycloak {
             self.realm.fields[name] = value.clone();
         }
         self.realm.users.has_records |= realm["users"].is_array();
+        // A file `…-users-N.json` has no clients, and nothing shows whether it is the last one.
+        self.tenant.has_all_users |= realm["users"].is_array() && realm["clients"].is_array();
         for organization in elements(&realm["organizations"]) {
             let name = text(&organization["name"]).unwrap_or_default();
             let slug = text(&organization["alias"]).unwrap_or_else(|| name.clone()).to_lowercase();

@@ -127,8 +127,6 @@ pub struct PresentRole {
 
 /// The part of a product that belongs in the lines of users.
 pub struct Members {
-    /// True if a user whom the export lacks was deleted in the source.
-    pub has_all_users: bool,
     /// Former ids of all organizations.
     pub organizations: HashSet<String>,
     pub rights: SourceRights,
@@ -205,6 +203,7 @@ impl Product {
         }
         let rights = rights::translate(&self, &keys, &held);
         let domains = Domains::of(&self);
+        tenant.has_all_users |= self.has_all_users;
         tenant.lines.extend(rights.permissions);
         // An organization gives up a domain before another one verifies it.
         let mut ordered = Vec::from_iter(&self.organizations);
@@ -227,13 +226,7 @@ impl Product {
             ));
         }
         let organizations = self.organizations.iter().map(|one| one.id.clone()).collect();
-        Ok(Members {
-            has_all_users: self.has_all_users,
-            organizations,
-            rights: rights.expected,
-            by_user,
-            domains,
-        })
+        Ok(Members { organizations, rights: rights.expected, by_user, domains })
     }
 }
 

@@ -70,11 +70,12 @@ pub fn run(command: &Export, target: &Target) -> Result<(), Failure> {
              Without an authenticator app, they arrive suspended. Release each with `janua users reactivate USER`."
         ));
     }
+    omitted.iter().for_each(|(name, count)| print_error(&format!("Omitted {name}: {count}.")));
+    print_error(
+        "No export has sessions, consents, keys, setup links, directories with their groups and suspensions, \
+         webhooks, events or the settings of the tenant.",
+    );
     if command.organizations {
-        omitted.iter().for_each(|(name, count)| print_error(&format!("Omitted {name}: {count}.")));
-        print_error(
-            "No export has sessions, keys, directories, webhooks or the settings of the tenant.",
-        );
         print_error(&format!("Permissions, roles and organizations exported: {resources}."));
     }
     print_error(&format!(

@@ -8,6 +8,7 @@ use janua_importers::user::{Code, ExportedUser, ImportLine};
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::{Method, RequestBuilder};
 
+use super::renames::Renames;
 use super::replies::{BatchResult, LineError, LineResult};
 use super::summary::{Outcome, Summary};
 use super::upload::{Upload, explain};
@@ -31,6 +32,7 @@ pub struct Batches<'a> {
     /// Number of lines that the progress expects.
     total: u64,
     done: u64,
+    renames: Renames,
     window: Window,
     batch: Batch,
     /// The earlier lines of a dry run that others can name, by their organization. The node has not stored them, so each
@@ -79,6 +81,7 @@ impl<'a> Batches<'a> {
         upload: &'a Upload,
         path: &'static str,
         total: u64,
+        renames: Renames,
         summary: &'a mut Summary,
     ) -> Self {
         Self {
@@ -87,6 +90,7 @@ impl<'a> Batches<'a> {
             summary,
             total,
             done: 0,
+            renames,
             window: Window::default(),
             batch: Batch::default(),
             definitions: HashMap::new(),
@@ -95,6 +99,7 @@ impl<'a> Batches<'a> {
 
     /// Adds a line. It may wait for [`Self::flush`].
     pub async fn push(&mut self, line: ExportedLine) -> Result<(), Failure> {
+        let Some(line) = self.renames.hold(line) else { return Ok(()) };
         let names = match &line.subject {
             // A report about users alone keeps the order of its files.
             Subject::User(user)
@@ -119,6 +124,11 @@ impl<'a> Batches<'a> {
     /// Sends all waiting lines, and adds their results to the summary.
     pub async fn flush(&mut self) -> Result<(), Failure> {
         self.close_window().await?;
+        // A dry run sees a free name only in the request that has freed it.
+        self.send_batch().await?;
+        for line in self.renames.take() {
+            self.add_to_batch(line).await?;
+        }
         self.send_batch().await
     }
 

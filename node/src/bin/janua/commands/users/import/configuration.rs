@@ -1,5 +1,6 @@
 //! The file of `--configuration`: the configuration of an export, as a document for `janua apply`.
 
+use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -18,6 +19,9 @@ struct Document<'a> {
 }
 
 /// Writes the document of a tenant: as JSON if the file has that extension, else as YAML.
+///
+/// # Errors
+/// The file has other content. It may be an export, or a document that somebody has edited.
 pub fn write(configuration: &Configuration, tenant: &str, path: &Path) -> Result<(), Failure> {
     Document { tenant, configuration }
         .write(path)
@@ -34,6 +38,12 @@ impl Document<'_> {
         } else {
             to_yaml(&serde_json::to_value(self)?)
         };
+        let present = if path.exists() { fs::read(path)? } else { Vec::new() };
+        if !present.is_empty() && present != text.as_bytes() {
+            return Err(io::Error::other(
+                "it exists with other content, so nothing was imported; give --configuration another file",
+            ));
+        }
         // The text has secrets. A temporary file has the mode 0600, whatever the mode of the file that it replaces.
         let mut file = NamedTempFile::new_in(path.with_file_name("."))?;
         file.write_all(text.as_bytes())?;

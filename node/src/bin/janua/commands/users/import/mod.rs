@@ -3,11 +3,13 @@
 //! The command reads all files and pages before it writes anything, so a truncated file imports nobody.
 //! Meanwhile the users wait in a temporary file without a name. Only data that another part of an export refers to stays in memory.
 
+mod absent;
 mod batches;
 mod configuration;
 mod groups;
 mod organizations;
 mod product;
+mod renames;
 mod replies;
 mod source_api;
 mod summary;
@@ -24,7 +26,9 @@ use janua_importers::lines::{JanuaLines, Subject};
 use janua_importers::{auth0, clerk, firebase, keycloak, supabase};
 use url::Url;
 
+use self::absent::AbsentUsers;
 use self::product::ProductImport;
+use self::renames::Renames;
 use self::source_api::SourceApi;
 use self::summary::Summary;
 use self::upload::Upload;
@@ -58,7 +62,7 @@ pub struct Import {
     /// Firebase's password hash parameters, as its console shows them
     #[arg(long, value_name = "FILE")]
     hash_config: Option<PathBuf>,
-    /// Also write Keycloak's settings, clients, roles and LDAP providers as a document for `janua apply`; it contains secrets
+    /// Also write Keycloak's settings, clients, roles and LDAP providers as a document for `janua apply`; it contains secrets, and replaces no other content
     #[arg(long, value_name = "FILE")]
     configuration: Option<PathBuf>,
     /// Give the tenant the issuer of Keycloak's realm, such as `https://HOST/realms/NAME`, and import passkeys
@@ -70,7 +74,7 @@ pub struct Import {
     /// Name a group that exists only in Keycloak and not in LDAP, so that it keeps its members; can be repeated
     #[arg(long = "local-group", value_name = "NAME")]
     local_groups: Vec<String>,
-    /// The number of users that the source has reported; files with another number are rejected. Required for Firebase's CSV
+    /// The number of all users of the source; files with another number are rejected, and --overwrite suspends the imported users whom they lack. Required for Firebase's CSV
     #[arg(long, value_name = "COUNT")]
     expect_users: Option<u64>,
     /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
@@ -135,6 +139,13 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
             providers,
         };
         let mut tenant = upload.read_tenant().await?;
+        // This list comes before that of an API: the source has each of its users, unless it has deleted them.
+        let imported = if command.overwrite || command.api.is_some() {
+            upload.imported_users(&tenant).await?
+        } else {
+            Vec::new()
+        };
+        let renames = if command.overwrite { Renames::of(&imported) } else { Renames::default() };
         let mut product = None;
         if let Some(url) = &command.api {
             let api = &SourceApi::new(
@@ -144,9 +155,14 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
             product = Some(ProductImport::read(command, api, &upload, &tenant, &mut export).await?);
             command.require_user_count(&export)?;
         }
-        if let Some(issuer) = &command.issuer {
-            upload.set_issuer(&tenant, issuer, export.tenant.relying_party.take()).await?;
-        }
+        // The lines of a script may be about any part of the users.
+        export.tenant.has_all_users |=
+            command.expect_users.is_some() && command.from != SourceName::Janua;
+        let absent = if export.tenant.has_all_users || product.is_some() {
+            AbsentUsers::find(imported, &mut export, command.overwrite)?
+        } else {
+            AbsentUsers::default()
+        };
         let providers = upload.enabled_providers(&tenant);
         if let Some(path) = &command.configuration
             && let Some(configuration) =
@@ -157,7 +173,10 @@ pub fn run(command: &Import, target: &Target) -> Result<(), Failure> {
             tenant.settings.require_verified_email =
                 configuration.settings["requireVerifiedEmail"] == true;
         }
-        upload.run(&tenant, export, product, &mut summary).await
+        if let Some(issuer) = &command.issuer {
+            upload.set_issuer(&tenant, issuer, export.tenant.relying_party.take()).await?;
+        }
+        upload.run(&tenant, export, product, absent, renames, &mut summary).await
     })?;
     summary.print(target.json)
 }
@@ -206,10 +225,12 @@ impl Import {
             return Err(Failure::Usage("--issuer needs --from keycloak".into()));
         }
         let resolve = |path: &PathBuf| path.canonicalize().ok();
-        if let Some(output) = self.configuration.as_ref().and_then(resolve)
-            && self.files.iter().filter_map(resolve).any(|input| input == output)
+        let inputs = self.files.iter().chain(&self.passwords).chain(&self.hash_config);
+        let others = inputs.chain(&self.configuration);
+        if let Some(report) = self.report.as_ref().and_then(resolve)
+            && others.filter_map(resolve).any(|other| other == report)
         {
-            return Err(Failure::Usage("--configuration would replace an export file".into()));
+            return Err(Failure::Usage("--report would replace another file of the import".into()));
         }
         Ok(match self.from {
             SourceName::Auth0 => Box::new(auth0::Auth0::new(self.passwords.as_deref())?),

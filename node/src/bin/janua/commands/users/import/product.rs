@@ -1,30 +1,25 @@
-//! The part of an import that comes from the API of a source: organizations, roles, and users who were deleted there.
+//! The part of an import that comes from the API of a source: organizations, roles and members.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
 use janua_importers::api::{auth0, clerk, workos};
 use janua_importers::export::Export;
-use janua_importers::lines::ExportedLine;
 use janua_importers::product::{Destination, Members, PresentOrganizations};
-use janua_importers::user::{Code, DELETED, ExportedUser, ImportLine, Problem};
-use serde_json::json;
+use janua_importers::user::{Code, ExportedUser, Problem};
 
+use super::absent::AbsentUsers;
 use super::batches::Batches;
-use super::replies::{CurrentTenant, ImportedUser};
+use super::replies::CurrentTenant;
 use super::source_api::SourceApi;
 use super::upload::Upload;
 use super::{Import, SourceName, organizations};
 use crate::commands::hook::Hook;
 use crate::failure::Failure;
 
-const DELETED_AT_SOURCE: &str = "The source no longer has this user. With --overwrite, the import suspends the account, and ends its memberships";
-
 /// A product on its way into a tenant.
 pub struct ProductImport {
     members: Members,
     present: PresentOrganizations,
-    /// The users of earlier imports that the export lacks, by their former ids.
-    absent: BTreeMap<String, ImportedUser>,
     seen: HashSet<String>,
 }
 
@@ -37,8 +32,6 @@ impl ProductImport {
         tenant: &CurrentTenant,
         export: &mut Export,
     ) -> Result<Self, Failure> {
-        // This list comes first: the source has each of its users, unless it has deleted them.
-        let imported = upload.imported_users(tenant).await?;
         let present = organizations::present(upload, tenant).await?;
         let hooks = upload.node.list::<Hook>("/hooks", &[], None).await?.items;
         let has_password_hook = hooks.iter().any(|hook| hook.point == "password" && hook.enabled);
@@ -51,20 +44,7 @@ impl ProductImport {
         let members =
             product.translate(&destination, &present, &command.owner_roles, &mut export.tenant)?;
         export.tenant.notes.decisions.extend(members.rights.limited_managers(&destination));
-        let total = imported.len();
-        let mut absent =
-            BTreeMap::from_iter(imported.into_iter().map(|user| (user.former_id.clone(), user)));
-        for id in export.user_ids()? {
-            absent.remove(&id);
-        }
-        if upload.overwrites && members.has_all_users && absent.len() * 2 > total {
-            return Err(Failure::Usage(format!(
-                "the source lacks {} of the {total} imported users, so JANUA_SOURCE_KEY may belong to another instance. \
-                 Nothing was written. If they were really deleted, delete them in Janua first",
-                absent.len()
-            )));
-        }
-        Ok(Self { present, members, absent, seen: HashSet::new() })
+        Ok(Self { present, members, seen: HashSet::new() })
     }
 
     /// Adds the memberships to a user of the export, unless an earlier one has the same id.
@@ -78,36 +58,10 @@ impl ProductImport {
     pub async fn finish(
         mut self,
         upload: &Upload,
+        absent: AbsentUsers,
         mut batches: Batches<'_>,
     ) -> Result<(), Failure> {
-        for (id, ImportedUser { email, username, organizations, .. }) in self.absent {
-            let mut former_ids = organizations.iter().filter_map(|it| it.former_id.as_ref());
-            let is_member = self.members.has_member(&id)
-                || former_ids.any(|id| self.members.organizations.contains(id));
-            let mut user = ExportedUser::from(ImportLine {
-                external_id: id.clone(),
-                email: email.clone(),
-                ..ImportLine::default()
-            });
-            self.members.complete(&mut user);
-            let memberships = user.line.memberships.unwrap_or_default();
-            let is_deleted = self.members.has_all_users;
-            let line = json!({
-                "formerId": id,
-                "email": email,
-                "username": username,
-                "memberships": memberships,
-                "ssoOnly": user.line.sso_only.filter(|is_set| *is_set),
-                "suspendFor": is_deleted.then_some([DELETED]),
-            });
-            if is_deleted {
-                let problem = Problem::new(Code::Deleted, DELETED_AT_SOURCE);
-                batches.summary.add_problems(&id, email.as_deref(), vec![problem]);
-            }
-            if is_deleted || is_member {
-                batches.push(ExportedLine::new(&line, user.problems)).await?;
-            }
-        }
+        absent.push(Some(&mut self.members), &mut batches).await?;
         batches.flush().await?;
         self.present
             .missing_in(&self.members.organizations)

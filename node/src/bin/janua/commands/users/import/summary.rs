@@ -32,7 +32,7 @@ After the switch, this result is normal: the import has only added what was miss
 
 const RESET_ADVICE: &str = "
 Some of the accounts that --overwrite changes have signed in to Janua. If their email address or credentials change,
-they lose their sessions, and the passwords and factors that were set up in Janua.
+they lose their sessions, and the passwords and factors that were set up in Janua. `account_reset` names each loss.
 ";
 
 /// Result for one line.

@@ -14,8 +14,10 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use url::Url;
 
+use super::absent::AbsentUsers;
 use super::batches::{Batches, TENANT_IMPORT, USER_IMPORT};
 use super::product::ProductImport;
+use super::renames::Renames;
 use super::replies::{CurrentTenant, ImportedUser, SamlCertificates};
 use super::summary::Summary;
 use super::{groups, organizations};
@@ -66,6 +68,8 @@ impl Upload {
         tenant: &CurrentTenant,
         mut export: Export,
         mut product: Option<ProductImport>,
+        absent: AbsentUsers,
+        renames: Renames,
         summary: &mut Summary,
     ) -> Result<(), Failure> {
         let was_email_optional = tenant.settings.usernames.email_optional;
@@ -90,8 +94,10 @@ impl Upload {
             let present = organizations::present(self, tenant).await?;
             lines.extend(export.tenant.organizations.iter().map(|it| it.line(&present)));
         }
-        let path = if lines.is_empty() && product.is_none() { USER_IMPORT } else { TENANT_IMPORT };
-        let mut batches = Batches::new(self, path, export.total + lines.len() as u64, summary);
+        let has_only_users = lines.is_empty() && product.is_none() && absent.is_empty();
+        let path = if has_only_users { USER_IMPORT } else { TENANT_IMPORT };
+        let total = export.total + lines.len() as u64;
+        let mut batches = Batches::new(self, path, total, renames, summary);
         for line in lines {
             batches.push(line).await?;
         }
@@ -112,8 +118,11 @@ impl Upload {
             batches.push(line_of(user, needs_placeholder)?).await?;
         }
         match product {
-            Some(product) => product.finish(self, batches).await,
-            None => batches.flush().await,
+            Some(product) => product.finish(self, absent, batches).await,
+            None => {
+                absent.push(None, &mut batches).await?;
+                batches.flush().await
+            }
         }
     }
 
