@@ -194,6 +194,7 @@ def vendors(site):
 
 
 COGNITO_BACKEND = """
+import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { CognitoIdentityProvider } from '@aws-sdk/client-cognito-identity-provider';
@@ -206,6 +207,13 @@ const attributes = { email: Username, email_verified: 'true', given_name: 'Cora'
 const UserAttributes = Object.entries(attributes).map(([Name, Value]) => ({ Name, Value }));
 await cognito.adminCreateUser({ UserPoolId, Username, UserAttributes });
 await cognito.adminSetUserPassword({ UserPoolId, Username, Password, Permanent: true });
+for (const name of ['disabled', 'protected']) {
+  const user = { UserPoolId, Username: `${name}@cognito.example` };
+  await cognito.adminCreateUser({ ...user, UserAttributes: [{ Name: 'email', Value: user.Username }] });
+  if (name === 'disabled') await cognito.adminDisableUser(user);
+  else await cognito.adminSetUserMFAPreference({ ...user, SMSMfaSettings: { Enabled: true } });
+}
+await writeFile('pool', UserPoolId);
 
 Object.assign(process.env, { USER_POOL_ID: UserPoolId, APP_CLIENT_ID: ClientId });
 const { verifyPassword } = await import('./hook.mjs');
@@ -223,8 +231,9 @@ def cognito(site):
     email, password = "cora@cognito.example", "Lantern!cora42"
     shell(f"'{REPOSITORY}/tests/peers/install' npm")
     shell(f"npm install --ignore-scripts @aws-sdk/client-cognito-identity-provider@3.1197.0 '{REPOSITORY}/sdk/typescript'")
-    hook, add_hook = site.guide("import-from-cognito", {"https://api.example.com": backend})
+    hook, script, import_users, add_hook = site.guide("import-from-cognito", {"https://api.example.com": backend})
     Path("hook.mjs").write_text(hook)
+    Path("cognito-users.mjs").write_text(script)
     Path("backend.mjs").write_text(COGNITO_BACKEND)
     os.environ.update(AWS_ENDPOINT_URL=aws, AWS_REGION="us-east-1", AWS_ACCESS_KEY_ID="test", AWS_SECRET_ACCESS_KEY="test")
     os.environ["PASSWORD_HOOK_SECRET"] = json.loads(shell(add_hook))["data"]["secret"]
@@ -232,6 +241,9 @@ def cognito(site):
         running("moto", f"{python}exec moto_server --port {aws_port}", responds(f"{aws}/moto-api/")),
         running("backend", f"exec node backend.mjs {port} {email} '{password}'", responds(backend)),
     ):
+        shell(f"export USER_POOL_ID=$(cat pool)\n{import_users}")
+        statuses = [find_user(site, f"{name}@cognito.example")["status"] for name in ("cora", "disabled", "protected")]
+        assert statuses == ["active", "suspended", "suspended"], statuses
         assert login_status(site, email="nobody@cognito.example") == 401
         assert [login_status(site, one, email=email) for one in (PASSWORD, password)] == [401, 200]
     site.api("DELETE", "/hooks/password")
