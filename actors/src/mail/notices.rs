@@ -17,6 +17,7 @@ impl TenantRef {
             | NoticeKind::CredentialIssued
             | NoticeKind::CertificateExpiring => "/ui/organizations",
             NoticeKind::AccountApproved | NoticeKind::AccountReset => "/ui/sign-in",
+            NoticeKind::PasskeysEnded => "/ui/passkeys",
             _ => "/ui/account",
         };
         let link = self.link(page, &[("tenant", self.id().as_str())]);

@@ -39,6 +39,11 @@ pub enum BotProtection {
 }
 
 impl Settings {
+    /// True if a person who registers signs in only after verifying the email address.
+    pub fn verifies_registrations(&self) -> bool {
+        self.require_verified_email || self.registration_domains.allow.is_some()
+    }
+
     /// Rejects a new entry of `defaultGroupIds` or `login.mfaGroupIds` that would apply to nobody.
     pub fn check_listed_groups(&self, old: &Self, view: &View<'_>) -> Result<(), RequestError> {
         let added = self.default_group_ids.iter().filter(|id| !old.default_group_ids.contains(id));

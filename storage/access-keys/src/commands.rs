@@ -143,7 +143,7 @@ fn author(
     session.require_mfa_rule(&view)?;
     // A remembered device replaces the second factor for no sensitive change.
     if session.methods.contains(&Method::RememberedDevice)
-        && !session.has_recent_factor(context.now)
+        && !session.has_recent_factor(&view, context.now)?
     {
         return Err(Rejection::MfaRequired.into());
     }

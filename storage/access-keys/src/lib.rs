@@ -10,6 +10,7 @@ mod key;
 mod settings;
 #[cfg(test)]
 mod tests;
+mod v3;
 mod verification;
 
 pub use commands::{Create, NewSecret, Revoke, Rotate};

@@ -134,21 +134,15 @@ impl AccessKey {
         if user.status != Status::Active || has_directory.transpose()? == Some(false) {
             return Err(Rejection::AccountSuspended.into());
         }
-        if let Some(entry) = &user.ldap
-            && view.is_ldap_stale(entry.connection, id, now)?
-        {
-            return Err(Rejection::ReauthenticationRequired.into());
+        if view.version()? < 4 {
+            return crate::v3::require_login(view, &user, self.login_of(id), now);
         }
         let login = self.login_of(id);
         // A verification reports no restriction, so the application would open the whole account.
         if access::restriction(view, id, login.connection)?.is_some() {
             return Err(Rejection::RestrictedSession.into());
         }
-        // Most addresses have no managing organization, and this finds that without reading the user again.
-        if view.organization_by_address(user.profile.email.as_deref())?.is_some() {
-            access::accept_login(view, login)?;
-        }
-        Ok(())
+        login.require_continuable(view, user.ldap.map(|entry| entry.connection), now)
     }
 
     /// The login that the key remembers. A key that a server has issued has no methods.

@@ -16,6 +16,11 @@ pub trait Records: Send + Sync {
     /// The value under `key`.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError>;
 
+    /// The value under `key` before the present command. The read counts toward no limit of that command.
+    fn get_uncounted(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.get(key)
+    }
+
     /// Visits, in key order, every record whose key starts with `prefix` and is greater than
     /// `after`.
     fn scan(

@@ -200,6 +200,10 @@ impl Records for Transaction<'_> {
         Ok(value)
     }
 
+    fn get_uncounted(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.previous(key)
+    }
+
     fn scan(
         &self,
         prefix: &[u8],

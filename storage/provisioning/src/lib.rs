@@ -53,6 +53,7 @@ pub static CAPABILITY: Capability = Capability {
         }),
         is_provisioned: Some(scim::is_provisioned),
         list_failures: Some(scim::list_failures),
+        directory_status: Some(scim::directory_status),
         erase_organization: Some(scim::erase_organization),
         ..Callbacks::NONE
     },

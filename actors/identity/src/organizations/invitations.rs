@@ -269,6 +269,7 @@ impl<'a> Invitations<'a> {
             let records = self.tenant.read().await?;
             let known = self.tenant.view(&records).get::<Invitation>((organization, id))?;
             let Invitation { email, message, invited_by, .. } = known.ok_or(Rejection::NotFound)?;
+            self.tenant.require_mail().await?;
             let mail = self.mail_to(organization, invited_by, &email, message.as_deref()).await?;
             let limit = self.tenant.node().mail_limits.invitation;
             PreparedCommand::new(&ResendInvitation { id, mail, limit })

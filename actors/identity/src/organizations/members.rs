@@ -7,7 +7,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::{Permission, Permissions};
-use janua_state::identity::organizations::{AddMember, ListFilter, Member, RemoveMember, SetRole};
+use janua_state::identity::organizations::{AddMember, DirectoryStatus, ListFilter, Member, RemoveMember, SetRole};
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::users::User;
 
@@ -83,6 +83,16 @@ impl<'a> Members<'a> {
     pub async fn credentials(self, member: &Member) -> Result<Vec<String>, RequestError> {
         let records = self.tenant.read().await?;
         Ok(self.tenant.view(&records).credentials_of(member)?)
+    }
+
+    /// Reads the state of the directory that provisions an organization's members.
+    pub async fn directory_status(
+        self,
+        organization: OrganizationId,
+    ) -> Result<DirectoryStatus, RequestError> {
+        let records = self.tenant.read().await?;
+        let now = self.tenant.node().clock.now();
+        Ok(self.tenant.view(&records).directory_status(organization, now)?)
     }
 
     /// True if the directory of the organization manages a member. It can add the member again after a removal.

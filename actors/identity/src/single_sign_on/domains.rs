@@ -4,20 +4,22 @@ use std::ops::ControlFlow;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_actors::error::RequestError;
+use janua_actors::error::{Detail, RequestError};
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::{EmailDomain, ascii_domain};
+use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_services::dns;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::feature_set::Features;
 use janua_state::frame::pagination::{Page, PageRequest};
-use janua_state::identity::organizations::{Organization, access};
+use janua_state::frame::view::View;
+use janua_state::identity::organizations::{Member, Organization, access};
 use janua_state::identity::single_sign_on::{
-    AddDomain, Domain, RemoveDomain, UpdateDomain, VerifyDomain,
+    AddDomain, Domain, RemoveDomain, UpdateDomain, VerifyDomain, domain_of,
 };
 
 use crate::organizations::Organizations;
@@ -137,7 +139,8 @@ impl<'a> Domains<'a> {
     pub async fn accepts_login(self, caller: &SessionCaller) -> Result<bool, RequestError> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
-        match access::accept_login(&view, (&caller.active.session).into()) {
+        let now = self.tenant.node().clock.now();
+        match access::accept_login(&view, (&caller.active.session).into(), now) {
             Ok(()) => Ok(true),
             Err(ApplyError::Rejected(_)) => Ok(false),
             Err(error) => Err(error.into()),
@@ -145,10 +148,67 @@ impl<'a> Domains<'a> {
     }
 
     /// Removes a domain from the organization of the request.
-    pub async fn remove(self, context: &Context, domain: &str) -> Result<(), RequestError> {
+    ///
+    /// # Errors
+    /// `OrganizationDomainInUse` with the details `members` and `ssoRequired`, unless the removal is forced.
+    pub async fn remove(
+        self,
+        context: &Context,
+        domain: &str,
+        is_forced: bool,
+    ) -> Result<(), RequestError> {
         let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
-        self.tenant.propose(context, RemoveDomain { domain }).await?;
+        let removed = self.tenant.propose_with(context, async {
+            if !is_forced {
+                self.tenant.check_authority(context, |context| context.require_owner()).await?;
+                self.require_unused(context.organization()?, domain.clone()).await?;
+            }
+            PreparedCommand::new(&RemoveDomain { domain })
+        });
+        removed.await?;
         RoleMappings::of(self.tenant).complete_remapping(context).await
+    }
+
+    /// Rejects a verified domain in which members have their addresses, or which is the last one under `ssoRequired`.
+    ///
+    /// Decision: this check runs only before the proposal, because it reads every member.
+    async fn require_unused(self, id: OrganizationId, name: String) -> Result<(), RequestError> {
+        let records = self.tenant.read().await?;
+        let tenant = self.tenant.clone();
+        let check = move || {
+            let view = tenant.view(&records);
+            let mut verified = view.domains_of(id)?;
+            verified.retain(|domain| domain.verified.is_some());
+            if verified.iter().all(|domain| domain.domain != name) {
+                return Ok(());
+            }
+            let members = count_members(&view, id, &name)?;
+            let ends_rule = verified.len() == 1
+                && view.get::<Organization>(id)?.is_some_and(|it| it.settings.sso_required);
+            if members == 0 && !ends_rule {
+                return Ok(());
+            }
+            let mut details = vec![Detail::new("members", members.to_string())];
+            details.extend(ends_rule.then(|| Detail::new("ssoRequired", "has no other domain")));
+            Err(RequestError::Rejected(Rejection::OrganizationDomainInUse, details))
+        };
+        self.tenant.scan(self.tenant.payer(Some(id)), check).await
+    }
+}
+
+/// Counts the members of an organization whose email address is in a domain.
+fn count_members(view: &View<'_>, id: OrganizationId, domain: &str) -> Result<usize, StorageError> {
+    const CHUNK: usize = 1000;
+    let mut count = 0;
+    let mut after = None;
+    loop {
+        let members = view.list_after::<Member>(id, after, CHUNK)?;
+        for member in &members {
+            let email = view.account_of(member)?.and_then(|account| account.profile.email);
+            count += usize::from(email.is_some_and(|email| domain_of(&email) == domain));
+        }
+        let Some(last) = members.get(CHUNK - 1) else { return Ok(count) };
+        after = Some((id, last.user));
     }
 }
 

@@ -17,6 +17,7 @@ use janua_services::smtp;
 use janua_services::texts::Catalogue;
 use janua_state::cluster::hosts::{ReleaseHosts, TenantHost};
 use janua_state::cluster::tenant_registry::{Rename, TenantRegistryEntry};
+use janua_state::features::passkeys::PasskeyRemoval;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::residence::Residence;
 use janua_state::frame::view::View;
@@ -85,7 +86,7 @@ pub struct TenantChanges {
     pub issuer_path: Option<Option<String>>,
     /// A former host that the tenant gives up.
     pub released_host: Option<String>,
-    /// True if the public URL changes even if passkeys or connections depend on it.
+    /// True if the public URL or the relying party id changes even if passkeys or connections depend on it.
     pub is_forced: bool,
     /// The entity tags of which the tenant must have one; `None` for any.
     pub expected: Option<Vec<String>>,
@@ -153,6 +154,9 @@ impl<'a> TenantConfiguration<'a> {
         let attempt = || self.tenant.propose_with(context, self.prepare_changes(context, changes));
         retry_if_stale("the settings change faster than they can be read", attempt).await?;
         self.tenant.renew_signing_key(context).await?;
+        if changes.is_forced {
+            self.tenant.complete_job::<PasskeyRemoval>(()).await?;
+        }
         let info = self.info().await?;
         if changes.name.is_some() {
             self.copy_name_to_registry(info.tenant.clone()).await?;
@@ -220,7 +224,7 @@ impl<'a> TenantConfiguration<'a> {
         let records = self.tenant.read().await?;
         let view = self.tenant.view(&records);
         let texts = &cached.settings.texts;
-        let (command, settings) = self.command(context, &cached, &view, texts, changes).await?;
+        let (command, _) = self.command(context, &cached, &view, texts, changes).await?;
         let node = self.tenant.node();
         let mut claim = None;
         if let Some(url) = changes.url.as_ref().filter(|url| **url != cached.urls.own.url) {
@@ -235,9 +239,6 @@ impl<'a> TenantConfiguration<'a> {
             {
                 return Err(Rejection::IdentifierTaken.into());
             }
-        }
-        if let Some(address) = command.address.as_ref().filter(|_| !changes.is_forced) {
-            domains::require_unused(self.tenant, &cached, address, &settings).await?;
         }
         if let Some(claim) = claim {
             Hosts::of(node).claim(claim).await?;
@@ -281,7 +282,7 @@ impl<'a> TenantConfiguration<'a> {
             node.authorize_sender(context.authorization.principal, &new.mail.from)?;
         }
         new.check_listed_groups(old, view)?;
-        new.check_mapped_groups(old, view)?;
+        new.check_mapped_groups(old, &node.upstream.configured, view)?;
         for extension in node.extensions() {
             extension.check_settings(view, &new)?;
         }
@@ -324,6 +325,9 @@ impl<'a> TenantConfiguration<'a> {
         if held_urls.is_some() && changes.released_host.is_some() {
             paths.push("formerHosts".into());
         }
+        let ends_passkeys =
+            domains::check_dependents(self.tenant, cached, &address, &new, changes.is_forced)
+                .await?;
         let revision = tenant.revision;
         let settings = after.to_string();
         let command = Configure {
@@ -335,6 +339,7 @@ impl<'a> TenantConfiguration<'a> {
             paths,
             changes_values,
             held_urls,
+            ends_passkeys,
             providers: UpstreamLogins::of(self.tenant).switched_providers(cached, &new)?,
         };
         Ok((command, Settings { texts: texts.clone(), ..new }))

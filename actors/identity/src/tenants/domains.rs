@@ -57,31 +57,43 @@ pub(super) fn changed_held_urls(
     Ok(Some(held).filter(|held| *held != before.urls.held))
 }
 
-/// Rejects another address with `DomainInUse` if passkeys, connections or extensions depend on the present one.
+/// Checks a change against the things that depend on the tenant's address or relying party id. Returns true if it ends
+/// passkeys.
 ///
 /// Decision: this check runs only before the proposal. It scans all passkeys and connections of the tenant,
 /// so repeating it in `apply` would delay every other write of the shard.
-pub(super) async fn require_unused(
+///
+/// # Errors
+/// `DomainInUse` with their numbers, unless the change is forced.
+pub(super) async fn check_dependents(
     tenant: &TenantRef,
     before: &CachedTenant,
     address: &PublicAddress,
     settings: &Settings,
-) -> Result<(), RequestError> {
+    is_forced: bool,
+) -> Result<bool, RequestError> {
     let old = &before.settings.webauthn;
     let new = &settings.webauthn;
     let urls = &before.urls;
-    let base = urls.base_at(address.url.as_deref());
-    let changes_url = address.url != urls.own.url;
-    let strands_passkeys =
-        changes_url && (old.rp_id != new.rp_id || (old.covers(&urls.base) && !new.covers(base)));
-    let ended_url = urls.own.url.clone().filter(|_| changes_url);
+    let changes_address = *address != urls.own;
+    let changes_party = old.rp_id != new.rp_id;
+    if !changes_address && !changes_party {
+        return Ok(false);
+    }
+    // With the same id, passkeys still work at the other origins, and at a later URL.
+    let leaves_pages = old.covers(&urls.base) && !new.covers(urls.base_at(address.url.as_deref()));
+    let ended_url = urls.own.url.clone().filter(|_| address.url != urls.own.url);
     let records = tenant.read().await?;
+    if is_forced {
+        return Ok(changes_party
+            && !tenant.view(&records).first::<CredentialOwner>((), 1)?.is_empty());
+    }
     let owner = tenant.clone();
     let count = move || {
         let view = owner.view(&records);
         let mut passkeys = 0;
         let mut connections = 0;
-        if strands_passkeys {
+        if changes_party || leaves_pages {
             view.scan((), None, |_: CredentialOwner| {
                 passkeys += 1;
                 ControlFlow::Continue(())
@@ -92,7 +104,7 @@ pub(super) async fn require_unused(
             ControlFlow::Continue(())
         })?;
         let mut counts = vec![("passkeys", passkeys), ("connections", connections)];
-        for extension in owner.node().extensions() {
+        for extension in owner.node().extensions().iter().filter(|_| changes_address) {
             let dependents = extension.count_issuer_dependents(&view)?;
             counts.extend(dependents.into_iter().filter(|(_, count)| *count > 0));
         }
@@ -100,7 +112,7 @@ pub(super) async fn require_unused(
     };
     let counts: Vec<(&str, usize)> = tenant.scan(tenant.payer(None), count).await?;
     if counts.iter().all(|(_, count)| *count == 0) {
-        return Ok(());
+        return Ok(false);
     }
     let details = counts.into_iter().map(|(kind, count)| Detail::new(kind, count.to_string()));
     Err(RequestError::Rejected(Rejection::DomainInUse, details.collect()))

@@ -147,7 +147,7 @@ impl<'a> Users<'a> {
                         password: Some(password),
                         ..storage::NewUser::with_email(id, email.into())
                     },
-                    session: (!hidden && !settings.require_verified_email).then_some(session),
+                    session: (!hidden && !settings.verifies_registrations()).then_some(session),
                     hides_accounts: hidden,
                 },
                 limit: self.tenant.node().mail_limits.registration,

@@ -180,6 +180,17 @@ pub enum BulkOutcome {
     },
 }
 
+/// Reduces the update of one group to its leavers, who must not keep the group for a lack of space. Returns true if it had
+/// new members. The directory then receives the refusal, and sends these again.
+fn omit_new_members(changes: &mut [Change]) -> bool {
+    match changes {
+        [Change::SaveGroup { added, removed, .. }] if !removed.is_empty() => {
+            !std::mem::take(added).is_empty()
+        }
+        _ => false,
+    }
+}
+
 impl ScimService {
     /// Makes one change, and returns the id of the resource.
     pub async fn write(
@@ -228,6 +239,7 @@ impl ScimService {
         let mut refusal: Option<Rejection> = None;
         for _ in 0..MAX_ATTEMPTS {
             let mut failed = None;
+            let mut omits_members = false;
             let written = self.tenant.propose_with(context, async {
                 // Changes of one resource run one after the other, so that they seldom have to be repeated.
                 let permit = match &*batch.operations {
@@ -242,7 +254,8 @@ impl ScimService {
                     .run(move |records, budget| service.compute(records, budget, &batch))
                     .await?
                 {
-                    Computed::Changes(changes) => {
+                    Computed::Changes(mut changes) => {
+                        omits_members = refusal.is_some() && omit_new_members(&mut changes);
                         let prepared = if is_removal {
                             PreparedCommand::new(&Remove { changes })
                         } else {
@@ -266,7 +279,10 @@ impl ScimService {
                     ids.sort();
                     let ids: Vec<_> = ids.into_iter().map(|(_, id)| id).collect();
                     self.complete_groups(&ids).await?;
-                    return Ok(BulkOutcome::Stored(ids));
+                    return match refusal.filter(|_| omits_members) {
+                        Some(refusal) => Err(refusal.into()),
+                        None => Ok(BulkOutcome::Stored(ids)),
+                    };
                 }
                 (Err(RequestError::Rejected(Rejection::WidensAccess, _)), _) => {
                     match refusal.take() {

@@ -13,7 +13,7 @@ use janua_state::identity::organizations;
 use janua_state::identity::organizations::{Withdrawal, credential_withdrawal};
 use janua_state::identity::reset::Claimant;
 
-use super::{CurrentScimToken, ScimToken, TOKEN_REVOKED};
+use super::{CurrentScimToken, DirectoryState, ScimToken, TOKEN_REVOKED};
 
 pub(super) const KIND: u8 = 1;
 
@@ -79,6 +79,10 @@ fn withdraw_token(
     context.delete::<ScimToken>(hash);
     if ScimToken::all(&context.view(), token.organization)?.is_empty() {
         context.delete::<CurrentScimToken>(token.organization);
+    }
+    // A token with an expiry has a successor.
+    if token.expires.is_none() {
+        DirectoryState::set_token_lost(context, token.organization, true)?;
     }
     let revoked = organizations::event(TOKEN_REVOKED, None, token.organization);
     context.record(credential_withdrawal::event(revoked, token.author));

@@ -15,6 +15,8 @@ use janua_state::identity::role_mapping::RoleRules;
 use janua_state::identity::users::User;
 use serde::{Deserialize, Serialize};
 
+use super::{skipped_members, v3};
+
 /// The number of members that one step reads, and the usual number in one record of pending changes.
 const CHUNK: usize = 500;
 
@@ -126,10 +128,8 @@ pub(super) fn change(
         return Ok(());
     }
     let group = context.get::<Group>((scope, id))?.ok_or(Rejection::NotFound)?;
-    for member in &added {
-        if !context.view().can_join_group(scope, id, member.user)? {
-            return Err(Rejection::TooManyGroups.into());
-        }
+    if context.version()? < 4 {
+        v3::require_room(&context.view(), scope, id, &added)?;
     }
     let removed = removed.into_iter().map(MemberChange::Remove);
     let changes = removed.chain(added.into_iter().map(MemberChange::Add)).collect();
@@ -219,11 +219,12 @@ fn add_member(
     context.reads += 3;
     let is_in_scope = match scope {
         Scope::Organization(id) => context.contains::<Member>((id, user))?,
-        Scope::Tenant => {
-            context.contains::<User>(user)?
-                && context.view().can_join_group(scope, group.id, user)?
-        }
+        Scope::Tenant => context.contains::<User>(user)?,
     };
+    if is_in_scope && !context.view().can_join_group(scope, group.id, user)? {
+        skipped_members::record(context, group.id, user)?;
+        return Ok(None);
+    }
     if !is_in_scope || context.view().job::<FormerGroups>((scope, user))?.is_some() {
         return Ok(None);
     }

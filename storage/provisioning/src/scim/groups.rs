@@ -91,7 +91,9 @@ fn count(
     let before = context.get::<DirectoryState>(organization)?.unwrap_or_default().groups;
     let after = before.saturating_add_signed(change);
     DirectoryState::change(context, scope, |state| state.groups = after)?;
-    if before == 0 || after == 0 {
+    if after == 0 {
+        Remapping::start_after_last_group(context, organization)?;
+    } else if before == 0 {
         Remapping::start_if_mapped(context, organization)?;
     }
     Ok(())

@@ -15,15 +15,17 @@ mod group_members;
 mod groups;
 mod removals;
 mod requests;
+mod skipped_members;
 mod status;
 mod tenant_groups;
 mod tokens;
 mod user_names;
 mod users;
+mod v3;
 mod write;
 
 pub use directory::DirectoryState;
-pub(crate) use directory::list_failures;
+pub(crate) use directory::{list_failures, status as directory_status};
 pub use dry_run::DryRun;
 pub use group_members::{GroupUpdate, MemberChanges, PendingMembers};
 pub use groups::GroupData;

@@ -14,7 +14,7 @@ use janua_state::identity::authorship::Ending;
 use janua_state::identity::organizations;
 use serde::{Deserialize, Serialize};
 
-use super::credential;
+use super::{DirectoryState, credential};
 
 /// A token of a directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -161,6 +161,7 @@ impl Command for IssueToken {
         let created = context.now;
         let current = CurrentScimToken { current: self.token, replaced, created };
         context.put::<CurrentScimToken>(organization, &current)?;
+        DirectoryState::set_token_lost(context, organization, false)?;
         record(context, organization);
         Ok(IssuedToken { created, replaced_until })
     }
@@ -179,7 +180,8 @@ impl Command for RevokeToken {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         context.require_owner()?;
         let organization = context.organization()?.id;
-        if !revoke_tokens(context, organization)? {
+        let was_lost = DirectoryState::set_token_lost(context, organization, false)?;
+        if !revoke_tokens(context, organization)? && !was_lost {
             return Err(Rejection::NotFound.into());
         }
         record(context, organization);

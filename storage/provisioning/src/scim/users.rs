@@ -137,7 +137,11 @@ pub(super) fn create(
     let email = data.email.as_deref().ok_or(Rejection::InvalidInput)?;
     // First, so that the response is the same for known and unknown addresses.
     accounts::require_address(context, scope, email, context.principal.is_server())?;
-    user_names::require_unique_name(context, scope, None, &data.indexed)?;
+    // A member without a resource has her address as her name, and keeps it.
+    let adopted =
+        if context.version()? < 4 { None } else { context.view().user_by_email(email)? };
+    let adopted = adopted.map(|account| account.profile.id);
+    user_names::require_unique_name(context, scope, adopted, &data.indexed)?;
     let account = context.view().user_by_email(email)?;
     let member = match scope.organization().zip(account.as_ref()) {
         Some((organization, account)) => {

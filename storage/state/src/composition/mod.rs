@@ -1,6 +1,7 @@
 //! The top layer: the list of capabilities, and the state machine that runs their commands.
 
 mod change_notices;
+mod pending_changes;
 pub mod state_machine;
 
 use crate::cluster::{self, backups, moves, restores, tenant_registry};

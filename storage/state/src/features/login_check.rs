@@ -66,7 +66,8 @@ impl View<'_> {
         }
         for (method, connection) in factors {
             let login = Authentication { user: id, methods: &[method], connection };
-            for rejection in sessions::refusals(self, &policy, &user, login, LoginKind::Ordinary)? {
+            let kind = LoginKind::Ordinary;
+            for rejection in sessions::refusals(self, &policy, &user, login, kind, now)? {
                 if !rejections.contains(&rejection) {
                     rejections.push(rejection);
                 }

@@ -21,7 +21,7 @@ use crate::identity::authorship::Ending;
 use crate::identity::callbacks::Callbacks;
 use crate::identity::email_verification::{AccountProof, MailRequested};
 use crate::identity::login_policy::LoginMethod;
-use crate::identity::reset::{Claimant, claim_at_login};
+use crate::identity::reset::{Claimant, claim_at_login, pause_other_methods};
 use crate::identity::sessions::EndReason;
 use crate::identity::users::{Status, User};
 use crate::identity::{device_tokens, email_verification, passwords, proofs, sessions, users};
@@ -284,6 +284,7 @@ impl Command for Complete {
             let notice = self.notice.ok_or(Rejection::Stale)?;
             claim_at_login(context, &mut user, Claimant::Person, notice)?;
         }
+        pause_other_methods(context, &user)?;
         passwords::unlock(context, &user)?;
         device_tokens::end_all(context, reset.user);
         user.choose_password(self.password, context.now)?;

@@ -46,6 +46,8 @@ pub enum NoticeKind {
     AccessKeyIssued,
     /// The backend or a directory has reset the account.
     AccountReset,
+    /// The passkeys were removed, because the tenant has another relying party id.
+    PasskeysEnded,
 }
 
 /// A thing that has ended, was disabled, or ends soon. Append-only.

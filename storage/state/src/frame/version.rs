@@ -8,12 +8,14 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
 use janua_base::transaction::Transaction;
 use janua_base::version::OLDEST;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::context::ApplyContext;
 use crate::frame::record::{self, Bound, Record};
+use crate::frame::view::View;
 
 /// The newest version of the applied entries. A shard of the oldest version has no record.
 #[derive(Debug, Serialize, Deserialize)]
@@ -46,10 +48,17 @@ impl ApplyContext<'_, '_> {
     }
 }
 
+impl View<'_> {
+    /// The data version of the shard's newest entry. Within `apply`, it is that of the present entry.
+    pub fn version(&self) -> Result<u16, StorageError> {
+        load(self.records)
+    }
+}
+
 /// Invariant: this read does not count toward the read limit of a command. An older program may not make it,
 /// so two nodes could otherwise disagree on whether the command exceeds the limit.
-fn load(transaction: &Transaction<'_>) -> Result<u16, StorageError> {
-    let Some(value) = transaction.previous(&key())? else { return Ok(OLDEST) };
+fn load(records: &dyn Records) -> Result<u16, StorageError> {
+    let Some(value) = records.get_uncounted(&key())? else { return Ok(OLDEST) };
     Ok(record::decode::<ShardVersion>(&value)?.0)
 }
 

@@ -18,7 +18,7 @@ use crate::frame::notice::Item;
 use crate::frame::view::View;
 use crate::identity::applications::{ApplicationRules, PersonalKey};
 use crate::identity::failures::DependencyFailure;
-use crate::identity::organizations::{Member, Withdrawal};
+use crate::identity::organizations::{DirectoryStatus, Member, Withdrawal};
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{EndReason, Login, ProviderEnd, Session};
 use crate::identity::users::{LdapIdentity, User};
@@ -78,6 +78,10 @@ pub struct Callbacks {
     pub personal_key: Option<FindPersonalKey>,
     /// Runs in the entry that deletes an organization. The records of the organization follow in steps.
     pub erase_organization: Option<EraseOrganization>,
+    /// Runs when the passkeys of the tenant stop working, because it has another relying party id.
+    pub change_relying_party: Option<ChangeRelyingParty>,
+    /// Reads the state of an organization's directory. It never runs in `apply`.
+    pub directory_status: Option<ReadDirectoryStatus>,
     /// The access rules of the tenant's clients.
     pub application_rules: Option<&'static dyn ApplicationRules>,
 }
@@ -105,6 +109,9 @@ type FindPersonalKey = fn(
     Timestamp,
 ) -> Result<Option<PersonalKey>, StorageError>;
 type EraseOrganization = fn(&mut ApplyContext<'_, '_>, OrganizationId) -> Result<(), StorageError>;
+type ChangeRelyingParty = fn(&mut ApplyContext<'_, '_>) -> Result<(), ApplyError>;
+type ReadDirectoryStatus =
+    fn(&View<'_>, OrganizationId, Timestamp) -> Result<DirectoryStatus, StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
 type ListCredentials = fn(&View<'_>, &Member) -> Result<Vec<String>, StorageError>;
 type ListFailures = fn(&View<'_>, Timestamp) -> Result<Vec<DependencyFailure>, StorageError>;
@@ -139,6 +146,8 @@ impl Callbacks {
         await_ldap_entry: None,
         personal_key: None,
         erase_organization: None,
+        change_relying_party: None,
+        directory_status: None,
         application_rules: None,
     };
 }
@@ -276,6 +285,10 @@ impl ApplyContext<'_, '_> {
             .try_for_each(|callback| callback(self, id))
     }
 
+    pub(crate) fn change_relying_party(&mut self) -> Result<(), ApplyError> {
+        declared(|callbacks| callbacks.change_relying_party).try_for_each(|callback| callback(self))
+    }
+
     pub(crate) fn list_authored(&self, author: &Member) -> Result<Vec<Item>, StorageError> {
         let mut items = Vec::new();
         for callback in declared(|callbacks| callbacks.list_authored) {
@@ -347,6 +360,16 @@ impl View<'_> {
     ) -> Result<bool, StorageError> {
         let callback = declared(|callbacks| callbacks.is_ldap_stale).next();
         callback.map_or(Ok(false), |callback| callback(self, id, user, now))
+    }
+
+    /// The state of an organization's directory.
+    pub fn directory_status(
+        &self,
+        organization: OrganizationId,
+        now: Timestamp,
+    ) -> Result<DirectoryStatus, StorageError> {
+        let callback = declared(|callbacks| callbacks.directory_status).next();
+        callback.map_or(Ok(DirectoryStatus::default()), |read| read(self, organization, now))
     }
 
     /// True if the directory of an organization has a resource for the user.

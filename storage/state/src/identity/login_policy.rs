@@ -17,7 +17,7 @@ use crate::identity::groups::GroupId;
 use crate::identity::organizations::IdleLimit;
 use crate::identity::sessions::Method;
 use crate::identity::single_sign_on::domain_of;
-use crate::identity::users::AccountSettings;
+use crate::identity::users::{AccountSettings, User};
 
 /// The rules for the logins of a tenant. A tenant with the defaults has no record.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -201,6 +201,22 @@ impl LoginPolicy {
     /// True if the method is enabled.
     pub fn allows(&self, method: LoginMethod) -> bool {
         self.login.methods.contains(&method)
+    }
+
+    /// True if the user must verify the email address before a login.
+    ///
+    /// Invariant: a list of allowed domains demands this of each account that a person has registered. Otherwise anybody
+    /// could enter by typing an address of such a domain.
+    pub(crate) fn lacks_proof_of_address(
+        &self,
+        view: &View<'_>,
+        user: &User,
+    ) -> Result<bool, StorageError> {
+        Ok(!user.is_verified()
+            && (self.require_verified_email
+                || (user.may_belong_to_stranger()
+                    && view.version()? >= 4
+                    && matches!(view.get(())?, Some(DomainRule::Allow(_))))))
     }
 
     /// The groups in `defaultGroupIds`.

@@ -9,6 +9,7 @@
 //! Decision: a reset does not spare things by the time of their setup. The stranger may still have a session
 //! from the registration, so even a recent login method or token can be theirs.
 
+use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, UserId};
 use serde::{Deserialize, Serialize};
 
@@ -17,8 +18,8 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::outbox::{self, OutgoingMessage, Urgency};
 use crate::frame::subject_index::Subject;
-use crate::identity::users::User;
-use crate::identity::{email_verification, organizations};
+use crate::identity::users::{Passkey, User};
+use crate::identity::{email_verification, linked_accounts, organizations};
 
 /// The cause of a reset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,6 +77,25 @@ pub fn reset(
     user.profile.pending_email = None;
     user.needs_kept_factor = cause.is_by_mailbox() && user.has_factor(&context.view())?;
     context.reset_account(user, cause)
+}
+
+/// Pauses the other login methods of an account whose password is reset: each passkey, and each linked account that does
+/// not answer for the email address.
+///
+/// Invariant: they sign in again only after their holder has used them together with another login. The thief of the
+/// former password may have added them, and would otherwise keep the account.
+pub fn pause_other_methods(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), StorageError> {
+    if context.version()? < 4 {
+        return Ok(());
+    }
+    for passkey in context.list::<Passkey>(user.profile.id)? {
+        let key = (passkey.user, passkey.id);
+        context.put::<Passkey>(key, &Passkey { needs_first_factor: true, ..passkey })?;
+    }
+    linked_accounts::pause_links(context, &user.profile)
 }
 
 /// Gives an unverified account to the party that controls its address. A verified account stays as it is. The caller

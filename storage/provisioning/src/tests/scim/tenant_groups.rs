@@ -5,7 +5,7 @@ use janua_base::upstream_account::Account;
 use janua_state::features::upstream::{CompleteProviderLogin, NextStep, RedeemCode};
 use janua_state::frame::decision::Occasion;
 use janua_state::frame::job::StoredJob;
-use janua_state::identity::groups::{Counter, MAX_GROUPS, Scope};
+use janua_state::identity::groups::{Counter, Group, MAX_GROUPS, Scope};
 use janua_state::identity::linked_accounts::Identity;
 use janua_state::testing::fixtures::accounts::{account_of_owner, provider_login, update_account};
 
@@ -31,6 +31,37 @@ fn count(world: &World, counter: Counter) -> u32 {
 }
 
 #[test]
+fn a_new_member_with_too_many_groups_is_skipped_and_named_and_a_leaver_still_leaves() {
+    let mut world = new_world();
+    let server = Principal::Operator;
+    let member = |number| GroupMember { user: user(number), display: None };
+    for number in [ALICE, BOB, CAROL] {
+        world.register(number).expect("a user");
+    }
+    world.must_all((0..200).map(|number| request(server, &by_scim(number, vec![member(ALICE)]))));
+    world.must(request(server, &by_scim(200, vec![member(BOB)])));
+    let update = |world: &mut World, added, removed| {
+        let SaveGroup { id, data, .. } = new_group(200);
+        let expected = world.get::<Group>((Scope::Tenant, id)).map(|group| group.version);
+        let changes = vec![Change::SaveGroup { id, expected, data, added, removed }];
+        world.must(request(server, &Write { changes }));
+        let members = world.list::<GroupMember>((Scope::Tenant, id));
+        let failures = world.view().extension_failures(world.now).expect("no fault");
+        (Vec::from_iter(members.iter().map(|one| one.user)), failures)
+    };
+
+    let (members, failures) =
+        update(&mut world, vec![member(ALICE), member(CAROL)], vec![user(BOB)]);
+    assert_eq!(members, [user(CAROL)]);
+    let expected = format!("{} was not added to the group 200", email(ALICE));
+    assert!(matches!(&*failures, [one] if one.cause.starts_with(&expected)), "{failures:?}");
+
+    world.must(request(server, &RemoveGroupMember { group: group(0), user: user(ALICE) }));
+    let repeated = update(&mut world, vec![member(ALICE)], Vec::new());
+    assert_eq!(repeated, (vec![user(ALICE), user(CAROL)], Vec::new()));
+}
+
+#[test]
 fn the_limits_of_groups_hold_for_rest_and_scim() {
     let mut world = new_world();
     let server = Principal::Operator;
@@ -47,9 +78,7 @@ fn the_limits_of_groups_hold_for_rest_and_scim() {
     world.must_all((0..=200).map(|number| request(server, &new_group(number))));
     world.must_all((0..200).chain([0]).map(|number| set(number, true)));
     let with_member = by_scim(201, vec![GroupMember { user: user(1), display: None }]);
-    for beyond in [set(200, true), request(server, &with_member)] {
-        assert_eq!(world.send(beyond), Err(Rejection::TooManyGroups));
-    }
+    assert_eq!(world.send(set(200, true)), Err(Rejection::TooManyGroups));
     world.must_all([set(0, false), set(0, false), request(server, &DeleteGroup { id: group(1) })]);
     assert_eq!(world.view().scim_groups_of(Scope::Tenant, user(1)).unwrap().count(), 198);
     assert!(world.view().can_join_group(Scope::Tenant, group(200), user(1)).unwrap());

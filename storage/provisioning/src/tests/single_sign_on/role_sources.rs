@@ -121,7 +121,21 @@ fn the_groups_of_a_login_count_only_while_the_directory_has_no_group() {
     assert_eq!(world.role_after_login(alice(&[])), Some(ADMIN));
     assert_eq!(world.roles_with_source(6), (vec![MEMBER], Groups));
     delete_group(&mut world);
-    assert_eq!((world.role_in(1, 5), world.role_in(1, 6)), (Some(MEMBER), Some(ADMIN)));
+    assert_eq!((world.role_in(1, 5), world.role_in(1, 6)), (Some(MEMBER), Some(MEMBER)));
+    assert_eq!(world.role_after_login(alice(&["IT"])), Some(ADMIN));
+}
+
+#[test]
+fn the_groups_of_a_login_do_not_return_with_the_last_group_before_the_update_has_run() {
+    let mut world = with_mapping(&[("IT", ADMIN)]);
+    assert_eq!(world.role_after_login(alice(&["IT"])), Some(ADMIN));
+    let id = GroupId::new(1, 1);
+    let data =
+        GroupData { name: "IT".into(), attributes: "{}".into(), indexed: Default::default() };
+    let create = Change::SaveGroup { id, expected: None, data, added: vec![], removed: vec![] };
+    world.set_up(1, Write { changes: vec![create] });
+    delete_group(&mut world);
+    assert_eq!(world.role_in(1, 5), Some(MEMBER));
 }
 
 #[test]

@@ -9,8 +9,8 @@ use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
+use super::Factors;
 use super::enrolment::disable;
-use super::factors::Factors;
 use super::verification::unlock;
 use crate::features::passkeys;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
@@ -50,10 +50,10 @@ pub(super) fn after_reset(
 }
 
 impl Disown {
-    /// True if the factors of a user may be a stranger's. The password of a directory is no proof of the mailbox.
+    /// True if the factors of a user may be a stranger's. An LDAP entry takes such an account only with `trustEmail`.
     pub fn is_possible(view: &View<'_>, user: &User) -> Result<bool, StorageError> {
         let factors = view.get::<Factors>(user.profile.id)?;
-        Ok(user.ldap.is_none()
+        Ok((user.ldap.is_none() || view.version()? >= 4)
             && user.needs_kept_factor
             && user.has_factor(view)?
             && factors.is_some_and(|factors| factors.unconfirmed))

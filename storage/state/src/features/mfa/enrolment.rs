@@ -7,16 +7,15 @@ use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::factors::{Factors, Totp};
 use super::verification::{Guesses, Proof, unlock};
-use super::{DISABLED, ENABLED};
+use super::{DISABLED, ENABLED, Factors, Totp};
 use crate::features::passkeys;
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::notice::{Notice, NoticeKind};
 use crate::identity::passwords::{LockoutPolicy, confirmed_user};
-use crate::identity::sessions::{EndReason, Method, NewCookie};
+use crate::identity::sessions::{EndReason, Method, NewCookie, PresentedFactor};
 use crate::identity::users::{RequiredAction, User};
 use crate::identity::{device_tokens, proofs, sessions, users};
 
@@ -114,7 +113,8 @@ impl Command for Enable {
         device_tokens::end_all(context, id);
         proofs::revoke_second_factors(context, id)?;
         context.record(PendingEvent::new(ENABLED, id).with("method", "totp"));
-        context.record_factor(Method::Totp, self.cookie)
+        let factor = PresentedFactor::code(&context.view(), id, Method::Totp)?;
+        context.record_factor(factor, self.cookie)
     }
 }
 

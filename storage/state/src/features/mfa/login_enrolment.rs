@@ -16,7 +16,9 @@ use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::identity::device_tokens;
 use crate::identity::login_policy::LoginMethod;
-use crate::identity::sessions::{Login, LoginOutcome, Method, NewSession, Step, wrong_proof};
+use crate::identity::sessions::{
+    Login, LoginOutcome, Method, NewSession, PresentedFactor, Step, wrong_proof,
+};
 use crate::identity::users::{Passkey, Profile};
 
 /// Prepares an authenticator app for a login. It replaces one that is not confirmed yet.
@@ -81,7 +83,7 @@ impl Command for EnrollAtLogin {
                 context.put::<Factors>(login.user, &Factors { backup_codes, ..factors })?;
                 device_tokens::end_all(context, login.user);
                 context.record(PendingEvent::new(ENABLED, login.user).with("method", "totp"));
-                Ok(Method::Totp)
+                Ok(PresentedFactor::code(&context.view(), login.user, Method::Totp)?)
             }
             NewFactor::App { .. } => {
                 context.record(wrong_proof(
@@ -93,12 +95,12 @@ impl Command for EnrollAtLogin {
             }
             NewFactor::Passkey { challenge, passkey } => {
                 context.view().require_method(LoginMethod::Passkey)?;
-                Passkey { user: login.user, ..*passkey }.register(
+                let passkey = Passkey { user: login.user, ..*passkey }.register(
                     context,
                     challenge,
                     &CeremonyPurpose::SetUp(self.temp_token),
                 )?;
-                Ok(Method::Passkey)
+                Ok(PresentedFactor::passkey(&context.view(), passkey.id)?)
             }
         };
         match continue_login(context, &mut user, login, verified, self.new)? {

@@ -2,14 +2,12 @@
 
 mod disown;
 mod enrolment;
-mod factors;
 mod login_enrolment;
 mod verification;
 
 pub use disown::Disown;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes, disable, replace_app};
 pub(crate) use enrolment::{import_app, remove_imported_app, reset};
-pub use factors::{Factors, Totp};
 use janua_base::named_enum;
 pub use login_enrolment::{EnrollAtLogin, NewFactor, PrepareAppAtLogin};
 pub(crate) use verification::FailedCodes;
@@ -23,6 +21,7 @@ use crate::frame::event_type::details::METHOD;
 use crate::identity::audit::resources;
 use crate::identity::callbacks::Callbacks;
 use crate::identity::users::User;
+pub use crate::identity::users::{Factors, Totp};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

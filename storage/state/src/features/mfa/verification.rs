@@ -18,7 +18,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::factors::Factors;
+use super::Factors;
 use crate::features::passkeys::{AllowedUser, Assertion, CeremonyPurpose};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
@@ -29,7 +29,7 @@ use crate::frame::view::View;
 use crate::identity::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
 use crate::identity::sessions;
 use crate::identity::sessions::{
-    Login, LoginOutcome, Method, NewCookie, NewSession, Step, wrong_proof,
+    Login, LoginOutcome, Method, NewCookie, NewSession, PresentedFactor, Step, wrong_proof,
 };
 use crate::identity::users::User;
 
@@ -128,7 +128,7 @@ pub(super) fn continue_login(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     mut login: Login,
-    verified: Result<Method, ApplyError>,
+    verified: Result<PresentedFactor, ApplyError>,
     new: NewSession,
 ) -> Result<LoginOutcome, ApplyError> {
     if let Err(ApplyError::FailedAttempt(_)) = verified {
@@ -137,7 +137,9 @@ pub(super) fn continue_login(
             login.save(context)?;
         }
     }
-    login.second_factor = Some(verified?);
+    let factor = verified?;
+    login.second_factor = Some(factor.method);
+    login.factor = factor.id;
     login.remembers_device = new.remembers_device;
     sessions::start(context, user, login, new)
 }
@@ -186,7 +188,7 @@ impl<'a> Guesses<'a> {
         context: &mut ApplyContext<'_, '_>,
         proof: Proof,
         accepts: impl FnOnce(&CeremonyPurpose) -> bool,
-    ) -> Result<Method, ApplyError> {
+    ) -> Result<PresentedFactor, ApplyError> {
         match proof {
             Proof::Totp { generation, time_step } => {
                 self.use_code(context, Method::Totp, |factors| {
@@ -203,6 +205,7 @@ impl<'a> Guesses<'a> {
                 if !accepts(&assertion.purpose(context)?) || assertion.user != self.user {
                     return Err(Rejection::InvalidToken.into());
                 }
+                let factor = PresentedFactor::passkey(&context.view(), assertion.id)?;
                 if !assertion.accept(context)? {
                     return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));
                 }
@@ -212,7 +215,7 @@ impl<'a> Guesses<'a> {
                     context
                         .put::<Factors>(self.user, &Factors { unconfirmed: false, ..factors })?;
                 }
-                Ok(Method::Passkey)
+                Ok(factor)
             }
         }
     }
@@ -223,7 +226,7 @@ impl<'a> Guesses<'a> {
         context: &mut ApplyContext<'_, '_>,
         method: Method,
         take: impl FnOnce(&mut Factors) -> bool,
-    ) -> Result<Method, ApplyError> {
+    ) -> Result<PresentedFactor, ApplyError> {
         self.require_unlocked(context)?;
         let mut factors = context.get::<Factors>(self.user)?.unwrap_or_default();
         if !take(&mut factors) {
@@ -232,7 +235,7 @@ impl<'a> Guesses<'a> {
         factors.unconfirmed = false;
         context.put::<Factors>(self.user, &factors)?;
         context.delete::<FailedCodes>(self.key());
-        Ok(method)
+        Ok(PresentedFactor::code(&context.view(), self.user, method)?)
     }
 
     /// Rejects codes while they are locked.

@@ -2,6 +2,7 @@
 //! right user, and that a signature counter only increases.
 
 mod ceremony;
+mod relying_party_change;
 
 pub use ceremony::{
     AllowedUser, Assertion, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, POSSIBLE_CLONE,
@@ -9,10 +10,11 @@ pub use ceremony::{
 use janua_base::error::StorageError;
 use janua_base::ids::{CredentialId, UserId};
 use janua_base::secret::SecretHash;
+pub use relying_party_change::PasskeyRemoval;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::authorization::Principal;
-use crate::frame::capability::{Capability, CommandType, RecordType, TokenType};
+use crate::frame::capability::{Capability, CommandType, JobType, RecordType, TokenType};
 use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::{EventType, PendingEvent};
@@ -23,7 +25,9 @@ use crate::frame::view::View;
 use crate::identity::callbacks::Callbacks;
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::reset::ResetCause;
-use crate::identity::sessions::{Login, LoginOutcome, Method, NewCookie, NewSession};
+use crate::identity::sessions::{
+    Login, LoginOutcome, Method, NewCookie, NewSession, PresentedFactor,
+};
 use crate::identity::users::{MAX_PASSKEYS, Passkey, RequiredAction, User};
 use crate::identity::{device_tokens, proofs, sessions, users};
 
@@ -40,7 +44,13 @@ pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<Passkey>(), RecordType::of::<CredentialOwner>()],
     tokens: &[TokenType::of::<Ceremony>()],
     events: &[REGISTERED, REMOVED],
-    callbacks: Callbacks { erase_user: Some(erase), reset_account: Some(reset), ..Callbacks::NONE },
+    jobs: &[JobType::of::<PasskeyRemoval>()],
+    callbacks: Callbacks {
+        erase_user: Some(erase),
+        reset_account: Some(reset),
+        change_relying_party: Some(PasskeyRemoval::start),
+        ..Callbacks::NONE
+    },
     ..Capability::EMPTY
 };
 
@@ -278,7 +288,8 @@ impl Command for Register {
         if account.required_actions.remove(&RequiredAction::EnrollMfa) {
             account.save(context)?;
         }
-        context.record_factor(Method::Passkey, self.cookie)?;
+        let factor = PresentedFactor::passkey(&context.view(), passkey.id)?;
+        context.record_factor(factor, self.cookie)?;
         Ok(passkey)
     }
 }
@@ -301,12 +312,16 @@ impl Command for LogIn {
         let mut user = context.get::<User>(user)?.ok_or(Rejection::InvalidCredentials)?;
         let passkey = context.get::<Passkey>((assertion.user, assertion.id))?;
         if passkey.is_some_and(|passkey| passkey.needs_first_factor) {
-            return Err(Rejection::InvalidCredentials.into());
+            if context.version()? < 4 {
+                return Err(Rejection::InvalidCredentials.into());
+            }
+            return Err(Rejection::PasskeyPaused.into());
         }
+        let factor = PresentedFactor::passkey(&context.view(), assertion.id)?.id;
         if !assertion.accept(context)? {
             return Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials));
         }
-        let login = Login::new(&user, Method::Passkey, &new);
+        let login = Login { factor, ..Login::new(&user, Method::Passkey, &new) };
         sessions::start(context, &mut user, login, new)
     }
 }

@@ -126,7 +126,7 @@ fn link(
     // The search may have ended a link of this user.
     let mut user = context.user()?;
     adopt_verification(context, &mut user, &account);
-    let identity = match present {
+    let identity = match present.filter(|identity| !identity.is_paused) {
         Some(unchanged) => unchanged,
         None => Identity::save(context, &user.profile, account.clone(), context.now)?,
     };

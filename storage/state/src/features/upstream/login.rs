@@ -25,7 +25,7 @@ use crate::frame::event::PendingEvent;
 use crate::frame::outbox::OutgoingMessage;
 use crate::identity::groups;
 use crate::identity::linked_accounts::{
-    Identity, IdentityOwner, PendingTokens, ProviderTokens, adopt_permanent_id,
+    Identity, IdentityOwner, PendingTokens, ProviderTokens, adopt_permanent_id, answers_for,
 };
 use crate::identity::reset::Claimant;
 use crate::identity::sessions::{Login, Method, PendingAccount, ProviderEnd};
@@ -220,7 +220,7 @@ fn update_user(
 /// The existing user of an account at a provider.
 struct Match {
     user: User,
-    /// True if only the email address matches.
+    /// True if only the email address or the directory leads to the user.
     is_new_link: bool,
 }
 
@@ -238,7 +238,23 @@ fn identify(
     Ok((connection, find(context, account, email)?))
 }
 
-/// Finds the user of an account, by the subject or else by the address.
+/// Rejects a link that a reset of the password has paused, unless its provider now answers for the user's address.
+fn require_unpaused(
+    context: &ApplyContext<'_, '_>,
+    user: &User,
+    account: &Account,
+) -> Result<(), ApplyError> {
+    if context.version()? >= 4
+        && !answers_for(account, &user.profile)
+        && let Some(identity) = context.get::<Identity>((user.profile.id, &account.provider))?
+        && identity.is_paused
+    {
+        return Err(Rejection::AccountLinkRequired.into());
+    }
+    Ok(())
+}
+
+/// Finds the user of an account: by its link, else by the address, else by the directory of the organization.
 fn find(
     context: &mut ApplyContext<'_, '_>,
     account: &Account,
@@ -247,6 +263,7 @@ fn find(
     if let Some(owner) = IdentityOwner::find(context, account)?
         && let Some(mut user) = context.get::<User>(owner)?
     {
+        require_unpaused(context, &user, account)?;
         adopt_verification(context, &mut user, account);
         return Ok(Some(Match { user, is_new_link: false }));
     }
@@ -255,7 +272,12 @@ fn find(
     if is_managed && !account.email_verified {
         return Err(Rejection::AddressNotManaged.into());
     }
-    let Some(user) = context.view().user_by_email(email)? else { return Ok(None) };
+    let mut holder = context.view().user_by_email(email)?;
+    // Anybody can register the new address of an employee.
+    if holder.as_ref().is_none_or(User::may_belong_to_stranger) && context.version()? >= 4 {
+        holder = context.view().provisioned_user(account)?.or(holder);
+    }
+    let Some(user) = holder else { return Ok(None) };
     user.require_local()?;
     // The organization owns the domain, and so decides who has the address.
     if !account.email_verified || !(user.profile.email_verified || is_managed) {
@@ -307,8 +329,7 @@ pub(super) fn adopt_verification(
     user: &mut User,
     account: &Account,
 ) {
-    let is_same = account.email.as_ref().is_some_and(|email| user.profile.has_email(email));
-    if is_same && account.email_verified && !user.profile.email_verified {
+    if answers_for(account, &user.profile) && !user.profile.email_verified {
         user.verify_email();
         let verified = PendingEvent::new(email_verification::VERIFIED, user.profile.id);
         context.record(verified.with("provider", account.provider.as_str()));

@@ -298,6 +298,10 @@ pub enum Rejection {
     UnknownUserOfEvent(u32),
     /// The request asks for a mail, and nothing would deliver it.
     MailNotConfigured,
+    /// The passkey does not sign in alone, because its user has not confirmed it since a reset.
+    PasskeyPaused,
+    /// Members or `ssoRequired` use the domain that an organization would remove.
+    OrganizationDomainInUse,
 }
 
 impl Rejection {

@@ -136,8 +136,15 @@ impl Identity {
         }
         let linked = context.now;
         let last_used = context.now;
-        let identity =
-            Self { user, account, client_id: None, depends_on_domain: false, linked, last_used };
+        let identity = Self {
+            user,
+            account,
+            client_id: None,
+            depends_on_domain: false,
+            linked,
+            last_used,
+            is_paused: false,
+        };
         context.put::<IdentityOwner>(digest, &IdentityOwner(user))?;
         context.put::<Self>((user, &identity.account.provider), &identity)?;
         Ok(true)
@@ -182,6 +189,7 @@ impl Identity {
             Some(before)
                 if before.is_obsolete(&view, &account, client_id.as_deref())?
                     || before.is_replaced_by(&account, profile)
+                    || (before.is_paused && before.account.digest() != account.digest())
                     || before.has_ended(&view, profile)? =>
             {
                 before.unlink(context);
@@ -203,8 +211,15 @@ impl Identity {
             proofs::revoke_tokens(context, &user)?;
         }
         let linked = before.map_or(context.now, |before| before.linked);
-        let identity =
-            Self { user, account, client_id, depends_on_domain, linked, last_used: used };
+        let identity = Self {
+            user,
+            account,
+            client_id,
+            depends_on_domain,
+            linked,
+            last_used: used,
+            is_paused: false,
+        };
         context.put::<Self>((user, &identity.account.provider), &identity)?;
         Ok(identity)
     }
@@ -228,6 +243,9 @@ impl Identity {
 
     /// True if the user can sign in with the account. A connection may have been disabled or deleted.
     pub(crate) fn is_usable(&self, view: &View<'_>) -> Result<bool, StorageError> {
+        if self.is_paused {
+            return Ok(false);
+        }
         let Some(id) = self.account.connection() else { return Ok(true) };
         let is_enabled = view.connection(id)?.is_some_and(|connection| connection.is_enabled);
         match view.get::<User>(self.user)? {
@@ -279,6 +297,25 @@ impl View<'_> {
         }
         Ok(linked)
     }
+}
+
+/// True if the provider of an account has verified the user's own email address. It then counts as the mailbox.
+pub(crate) fn answers_for(account: &Account, profile: &Profile) -> bool {
+    account.email_verified && account.email.as_ref().is_some_and(|email| profile.has_email(email))
+}
+
+/// Pauses the links of a user, except those to the mailbox and to the organization that manages the account.
+pub(crate) fn pause_links(
+    context: &mut ApplyContext<'_, '_>,
+    profile: &Profile,
+) -> Result<(), StorageError> {
+    for identity in context.list::<Identity>(profile.id)? {
+        if !identity.depends_on_domain && !answers_for(&identity.account, profile) {
+            let paused = Identity { is_paused: true, ..identity };
+            context.put::<Identity>((profile.id, &paused.account.provider), &paused)?;
+        }
+    }
+    Ok(())
 }
 
 /// Unlinks the accounts of a user whose account continues.

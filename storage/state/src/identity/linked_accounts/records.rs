@@ -1,5 +1,6 @@
 //! Records of linked accounts, their index by subject, and their tokens.
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
@@ -23,6 +24,9 @@ pub struct Identity {
     pub linked: Timestamp,
     /// Time of the last login with it.
     pub last_used: Timestamp,
+    /// True from a reset of the password until the user links the account again. Its holder may be a stranger.
+    #[serde(with = "Since::<4>")]
+    pub is_paused: bool,
 }
 
 impl Record for Identity {

@@ -256,13 +256,44 @@ pub fn accepted_member(
     }
 }
 
-/// Checks that the organization of a user's domain accepts a login, or the refresh of a session.
-pub fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result<(), ApplyError> {
+/// Checks that the organization of a user's domain accepts a login, new or continued.
+pub fn accept_login(
+    view: &View<'_>,
+    login: Authentication<'_>,
+    now: Timestamp,
+) -> Result<(), ApplyError> {
     let Some(user) = view.get::<User>(login.user)? else { return Ok(()) };
-    match view.organization_requiring_sso(user.profile.email())? {
-        Some(organization) => require_single_sign_on(view, &organization, login),
-        None => Ok(()),
+    let Some(organization) = view.organization_requiring_sso(user.profile.email())? else {
+        return Ok(());
+    };
+    require_single_sign_on(view, &organization, login)?;
+    if view.version()? >= 4 && is_shut_out(view, organization.id, &user, login, now)? {
+        return Err(Rejection::SsoRequired.into());
     }
+    Ok(())
+}
+
+/// True for the login of a user who is no member, and could not become one by signing in again.
+fn is_shut_out(
+    view: &View<'_>,
+    organization: OrganizationId,
+    user: &User,
+    login: Authentication<'_>,
+    now: Timestamp,
+) -> Result<bool, StorageError> {
+    if login.methods.contains(&Method::Impersonation)
+        || view.contains::<Member>((organization, login.user))?
+        || view.invitation_for(user, organization, now)?.is_some()
+    {
+        return Ok(false);
+    }
+    let email = user.profile.email();
+    if view.has_removed(organization, email)? {
+        return Ok(true);
+    }
+    let Some(key) = login.connection else { return Ok(false) };
+    Ok(view.get::<Connection>(key)?.is_none_or(|used| !used.allows_jit_provisioning)
+        || view.get::<Organization>(organization)?.is_none_or(|it| !it.accepts_address(email)))
 }
 
 /// Rejects a registration without a connection if [`accept_login`] would refuse its first login. Otherwise it could leave

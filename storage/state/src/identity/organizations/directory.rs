@@ -1,13 +1,60 @@
 //! Members whom the directory of an organization has provisioned.
 
 use janua_base::error::StorageError;
-use janua_base::ids::OrganizationId;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::upstream_account::Account;
 
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::view::View;
+use crate::identity::groups::{IndexedAttribute, Scope, index};
+use crate::identity::single_sign_on::ConnectionOwner;
 use crate::identity::users::{Profile, User};
 
+/// Minimum length of a subject that no second system gives to another person, such as a UUID or an id of Okta.
+const MIN_GLOBAL_ID_LENGTH: usize = 16;
+
+/// The state of a directory, for the owners of its organization.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct DirectoryStatus {
+    /// The owner with whose role the present token ends.
+    pub token_author: Option<UserId>,
+    /// True if the token has ended with its author's role, and nobody has issued another.
+    pub has_lost_token: bool,
+    /// The cause, if the directory is failing.
+    pub failure: Option<String>,
+}
+
 impl View<'_> {
+    /// Finds the employee of a single sign-on in the organization's directory, which may not have sent her new email
+    /// address yet. Its `userName` is the address or the subject of the login, or its `externalId` is that subject.
+    ///
+    /// Invariant: only a managed account is found. Anybody can connect a provider and a directory, and could otherwise
+    /// sign in as a guest by giving her a `userName`.
+    pub(crate) fn provisioned_user(&self, login: &Account) -> Result<Option<User>, StorageError> {
+        let (Some(connection), Some(email)) = (login.connection(), login.email.as_deref()) else {
+            return Ok(None);
+        };
+        let Some(ConnectionOwner(organization)) = self.get(connection)? else { return Ok(None) };
+        // A short subject, such as `jsmith` or `1042`, may be another person's in the directory.
+        let is_global = login.subject.len() >= MIN_GLOBAL_ID_LENGTH;
+        let candidates = [
+            (IndexedAttribute::UserName, email, true),
+            (IndexedAttribute::UserName, &login.subject.to_lowercase(), is_global),
+            (IndexedAttribute::UserExternalId, &login.subject, is_global),
+        ];
+        for (attribute, value, is_proof) in candidates {
+            let ids = index::ids_with(self, Scope::Organization(organization), attribute, value)?;
+            if let [id] = *ids
+                && let Some(user) = self.get::<User>(UserId::from_bytes(id))?
+                && self.manages(organization, user.profile.email())?
+                && (is_proof || user.profile.email().map(local_part) == Some(local_part(email)))
+            {
+                return Ok(Some(user));
+            }
+        }
+        Ok(None)
+    }
+
     /// The organization that manages a user, if its directory has provisioned the user.
     pub fn directory_of(&self, profile: &Profile) -> Result<Option<OrganizationId>, StorageError> {
         let Some(manager) = self.organization_by_address(profile.email())? else { return Ok(None) };
@@ -22,4 +69,8 @@ impl View<'_> {
         let is_managed = user.ldap.is_some() || self.directory_of(&user.profile)?.is_some();
         if is_managed { Err(Rejection::ProvisionedMember.into()) } else { Ok(()) }
     }
+}
+
+fn local_part(email: &str) -> &str {
+    email.rsplit_once('@').map_or(email, |(local, _)| local)
 }

@@ -320,7 +320,7 @@ impl Command for AcceptInvitation {
         user.save(context)?;
         let member = invitation.accept(context, &organization, &user.profile, None)?;
         // A session that could not refresh joins no organization. This comes last, because an owner may use a passkey.
-        access::accept_login(&context.view(), Authentication::from(&session))?;
+        access::accept_login(&context.view(), Authentication::from(&session), context.now)?;
         let profile = user.profile;
         let status = user.status;
         Ok(AcceptedInvitation { organization, member, profile, status, session: None })

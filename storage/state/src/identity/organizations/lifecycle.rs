@@ -1,5 +1,6 @@
 //! Creation, changes and deletion of organizations.
 
+use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
@@ -195,6 +196,28 @@ impl Command for Update {
         }
         Ok(organization)
     }
+}
+
+/// Turns `ssoFallback` off for an organization that requires single sign-on, and has just lost an enabled connection.
+///
+/// Invariant: disabling a connection admits nobody. The tenant's providers would otherwise count as single sign-on, and a
+/// leaver whom only the company's provider blocks could enter with one that still confirms his address.
+pub(crate) fn end_sso_fallback(
+    context: &mut ApplyContext<'_, '_>,
+    id: OrganizationId,
+) -> Result<(), StorageError> {
+    if context.version()? >= 4
+        && let Some(mut organization) = context.get::<Organization>(id)?
+        && organization.settings.sso_required
+        && !organization.settings.forbids_sso_fallback
+    {
+        organization.settings.forbids_sso_fallback = true;
+        context.put::<Organization>(id, &organization)?;
+        let updated = event(UPDATED, None, id).without_origin();
+        context.record(updated.with("fields", "settings.ssoFallback"));
+        context.queue_job(&SummaryUpdate::new(id))?;
+    }
+    Ok(())
 }
 
 /// The fields that only a server sets: external id, metadata, features and the maximum number of members.

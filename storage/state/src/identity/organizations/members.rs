@@ -174,9 +174,23 @@ impl Member {
                 invitees::revoke(context, email, self.organization)?;
             }
             linked_accounts::unlink_former_organizations(context, &user.profile)?;
-            sessions::end_restricted(context, user, self.organization)?;
+            if self.has_lost_login(&context.view(), user.profile.email())? {
+                sessions::end_every_login(context, user)?;
+            } else {
+                sessions::end_restricted(context, user, self.organization)?;
+            }
         }
         Ok(())
+    }
+
+    /// True if the organization of a former member has removed an address that signs in only through it.
+    ///
+    /// Invariant: the logins of such a user end, and are not only refused. Otherwise they would work again after a new
+    /// invitation, also for whoever has kept a token.
+    fn has_lost_login(&self, view: &View<'_>, email: Option<&str>) -> Result<bool, StorageError> {
+        Ok(view.version()? >= 4
+            && view.organization_requiring_sso(email)?.is_some_and(|it| it.id == self.organization)
+            && view.has_removed(self.organization, email)?)
     }
 }
 

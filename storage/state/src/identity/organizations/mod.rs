@@ -26,6 +26,7 @@ mod timeouts;
 pub use credential_withdrawal::Withdrawal;
 pub(crate) use deleted_accounts::require_other_owners;
 pub use deleted_organizations::Removal;
+pub use directory::DirectoryStatus;
 pub use earlier_memberships::FrozenAccount;
 pub(crate) use earlier_memberships::{mark_earlier_memberships, reveal_membership};
 pub use invitation_limits::InvitationLimits;
@@ -36,6 +37,7 @@ pub use invitations::{
 pub use invitees::AcceptListedInvitation;
 pub(crate) use invitees::{record_delivery_error, revoke as revoke_invitation};
 use janua_base::ids::{OrganizationId, UserId};
+pub(crate) use lifecycle::end_sso_fallback;
 pub use lifecycle::{Changes, Create, Delete, MAX_PER_USER, SettingsChanges, Update};
 pub use member_commands::{AddMember, Leave, RemoveMember, SetRole, Transfer};
 pub(crate) use members::member;

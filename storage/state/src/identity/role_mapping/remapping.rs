@@ -1,5 +1,6 @@
 //! Effect of a change that concerns all members of an organization on their roles, in steps.
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
@@ -8,6 +9,7 @@ use super::RoleRules;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::job::Job;
+use crate::frame::view::View;
 use crate::identity::linked_accounts::UNLINKED;
 use crate::identity::organizations::{Member, Organization};
 use crate::identity::single_sign_on::ConnectionOwner;
@@ -23,6 +25,10 @@ pub struct Remapping {
     after: Option<UserId>,
     /// The party that has caused the update. The events of the changed roles name it.
     actor: Option<String>,
+    /// True if the directory has deleted its last group. It still decides until the update has reached every member,
+    /// because some may have groups from a login before the directory's time.
+    #[serde(with = "Since::<4>")]
+    ends_directory: bool,
 }
 
 impl Job for Remapping {
@@ -59,8 +65,37 @@ impl Remapping {
         context: &mut ApplyContext<'_, '_>,
         organization: OrganizationId,
     ) -> Result<(), StorageError> {
+        let ends_directory = Self::ends_directory(&context.view(), organization)?;
+        Self::queue(context, organization, ends_directory)
+    }
+
+    /// Follows the deletion of the directory's last group.
+    pub fn start_after_last_group(
+        context: &mut ApplyContext<'_, '_>,
+        organization: OrganizationId,
+    ) -> Result<(), StorageError> {
+        if context.view().role_mapping(organization)?.groups.is_empty() {
+            return Ok(());
+        }
+        Self::queue(context, organization, context.version()? >= 4)
+    }
+
+    fn queue(
+        context: &mut ApplyContext<'_, '_>,
+        organization: OrganizationId,
+        ends_directory: bool,
+    ) -> Result<(), StorageError> {
         let actor = context.impersonator.clone().or_else(|| context.principal.name());
-        context.queue_job(&Self { organization, after: None, actor })
+        context.queue_job(&Self { organization, after: None, actor, ends_directory })
+    }
+
+    /// True while the update after the directory's last group is unfinished.
+    pub(super) fn ends_directory(
+        view: &View<'_>,
+        organization: OrganizationId,
+    ) -> Result<bool, StorageError> {
+        Ok(view.version()? >= 4
+            && view.job::<Self>(organization)?.is_some_and(|job| job.ends_directory))
     }
 
     /// Updates the members that fit into the entry. Returns true after the last one.

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 
-use super::RoleMapping;
+use super::{Remapping, RoleMapping};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::groups::{Group, Scope};
@@ -28,6 +28,8 @@ pub struct RoleRules {
     mapping: RoleMapping,
     /// True if the mapping has an entry, and the directory has any group. The groups of logins then do not count.
     uses_directory: bool,
+    /// True if the stored groups of logins are removed, so that they cannot count again after the directory's last group.
+    discards_login_groups: bool,
 }
 
 /// The stored facts about a member that decide the roles.
@@ -66,8 +68,10 @@ impl RoleRules {
     pub fn of(view: &View<'_>, organization: OrganizationId) -> Result<Self, StorageError> {
         let mapping = view.role_mapping(organization)?;
         let uses_directory = !mapping.groups.is_empty()
-            && !view.first::<Group>(Scope::Organization(organization), 1)?.is_empty();
-        Ok(Self { organization, mapping, uses_directory })
+            && (!view.first::<Group>(Scope::Organization(organization), 1)?.is_empty()
+                || Remapping::ends_directory(view, organization)?);
+        let discards_login_groups = uses_directory && view.version()? >= 4;
+        Ok(Self { organization, mapping, uses_directory, discards_login_groups })
     }
 
     /// True if the mapping has an entry. Without one, no group affects any member.
@@ -132,6 +136,7 @@ impl RoleRules {
         }
         // Another person at the provider may link the account next, and must not inherit these groups.
         result.login_groups.take_if(|login| login.names.is_empty() || facts.has_lost_link);
+        result.login_groups.take_if(|_| self.discards_login_groups);
         result
     }
 

@@ -17,7 +17,7 @@ use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::organizations::Timeouts;
-use crate::identity::organizations::access::{self, Authentication};
+use crate::identity::organizations::access;
 use crate::identity::users::User;
 
 /// Time after a login in which the replaced cookie still identifies the browser.
@@ -26,7 +26,7 @@ const PREVIOUS_COOKIE_GRACE: Duration = Duration::from_secs(60);
 /// Minimum time between two recorded visits, in milliseconds. A visit rewrites the sessions of all applications.
 const MIN_VISIT_INTERVAL: u64 = 1000;
 
-/// Maximum time until a visit is recorded and checked against the rules of a login, in milliseconds.
+/// Maximum time until a visit is recorded, in milliseconds.
 const MAX_VISIT_INTERVAL: u64 = 5 * 60 * 1000;
 
 /// Maximum number of new cookies after one login; then the browser must sign in again. No rate limit bounds them.
@@ -195,7 +195,7 @@ impl RecordVisit {
         session.as_browser().is_some_and(|browser| browser.visited.after(interval) <= now)
     }
 
-    /// True if a visit has to be recorded. It is then subject to the same rule as a refresh.
+    /// True if a visit has to be recorded. Each visit is subject to the same rules as a refresh.
     pub fn is_due(
         &self,
         view: &View<'_>,
@@ -203,13 +203,17 @@ impl RecordVisit {
         now: Timestamp,
     ) -> Result<bool, ApplyError> {
         session.as_browser().ok_or(Rejection::InvalidToken)?;
-        session.require_mfa_rule(view)?;
-        session.require_recent_entry(view, now)?;
-        if !self.is_outdated(session, &Timeouts::of(view, session.user)?, now) {
-            return Ok(false);
+        let is_v3 = view.version()? < 4;
+        if is_v3 {
+            session.require_factor_and_entry_v3(view, now)?;
+        } else {
+            session.require_login_rules(view, now)?;
         }
-        access::accept_login(view, Authentication::from(session))?;
-        Ok(true)
+        let is_due = self.is_outdated(session, &Timeouts::of(view, session.user)?, now);
+        if is_v3 && is_due {
+            access::accept_login(view, session.into(), now)?;
+        }
+        Ok(is_due)
     }
 }
 

@@ -259,6 +259,19 @@ pub(crate) fn end_all(
     Ok(ended)
 }
 
+/// Ends all that earlier logins have left: sessions, unfinished logins, remembered devices and personal keys. Saves the user.
+pub(crate) fn end_every_login(
+    context: &mut ApplyContext<'_, '_>,
+    mut user: User,
+) -> Result<(), ApplyError> {
+    end_all(context, &mut user, None, EndReason::Revoked)?;
+    // Personal keys outlast a revocation of sessions, but no suspension.
+    context.end_all_sessions(user.profile.id, EndReason::Suspended)?;
+    device_tokens::end_all(context, user.profile.id);
+    proofs::revoke_tokens(context, &user)?;
+    Ok(user.save(context)?)
+}
+
 /// Ends the sessions that are restricted to an organization which the user has left.
 pub(crate) fn end_restricted(
     context: &mut ApplyContext<'_, '_>,

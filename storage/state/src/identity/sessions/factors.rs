@@ -7,16 +7,53 @@
 use std::time::Duration;
 
 use janua_base::error::StorageError;
+use janua_base::ids::{CredentialId, UserId};
 use janua_base::timestamp::Timestamp;
 
-use super::{Holder, Method, NewCookie, Session};
+use super::{FactorId, Holder, Method, NewCookie, Session};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
-use crate::identity::users::{Passkey, User};
+use crate::identity::users::{Factors, Passkey, User};
 
 /// Time for which a presented factor counts as recent.
 pub const VERIFICATION_TTL: Duration = Duration::from_secs(15 * 60);
+
+/// A factor that a command has verified or set up.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PresentedFactor {
+    pub method: Method,
+    /// `None` in an entry of data version 3, whose sessions name no factor.
+    pub id: Option<FactorId>,
+}
+
+impl PresentedFactor {
+    /// A passkey.
+    pub fn passkey(view: &View<'_>, id: CredentialId) -> Result<Self, StorageError> {
+        let id = (view.version()? >= 4).then_some(FactorId::Passkey(id));
+        Ok(Self { method: Method::Passkey, id })
+    }
+
+    /// A code of the user's present app, or one of its backup codes.
+    pub fn code(view: &View<'_>, user: UserId, method: Method) -> Result<Self, StorageError> {
+        let id = if view.version()? < 4 { None } else { FactorId::of_app(view, user)? };
+        Ok(Self { method, id })
+    }
+}
+
+impl FactorId {
+    fn of_app(view: &View<'_>, user: UserId) -> Result<Option<Self>, StorageError> {
+        let app = view.get::<Factors>(user)?.and_then(|factors| factors.totp);
+        Ok(app.map(|app| Self::App(app.generation)))
+    }
+
+    fn exists(self, view: &View<'_>, user: UserId) -> Result<bool, StorageError> {
+        match self {
+            Self::App(_) => Ok(Self::of_app(view, user)? == Some(self)),
+            Self::Passkey(id) => view.contains::<Passkey>((user, id)),
+        }
+    }
+}
 
 impl User {
     /// True if the user has an authenticator app or a passkey.
@@ -27,10 +64,14 @@ impl User {
 
 impl Session {
     /// True if the session has recently presented a factor. A remembered device and the MFA of a provider are none.
-    pub fn has_recent_factor(&self, now: Timestamp) -> bool {
+    ///
+    /// Invariant: a factor counts only while it exists. Otherwise the thief of a password could add a passkey, remove it,
+    /// and then pass the first factor that the owner sets up.
+    pub fn has_recent_factor(&self, view: &View<'_>, now: Timestamp) -> Result<bool, StorageError> {
         let has_factor = self.methods.iter().any(|method| method.is_second_factor());
         let presented = self.stepped_up.or(has_factor.then_some(self.authenticated));
-        presented.is_some_and(|time| now.distance(time) < VERIFICATION_TTL)
+        Ok(presented.is_some_and(|time| now.distance(time) < VERIFICATION_TTL)
+            && self.factor.map_or(Ok(true), |factor| factor.exists(view, self.user))?)
     }
 
     /// Rejects a sensitive change if the user has a factor, and the session has not recently presented one.
@@ -40,7 +81,7 @@ impl Session {
         user: &User,
         now: Timestamp,
     ) -> Result<(), ApplyError> {
-        if !self.has_recent_factor(now) && user.has_factor(view)? {
+        if !self.has_recent_factor(view, now)? && user.has_factor(view)? {
             return Err(Rejection::StepUpRequired.into());
         }
         Ok(())
@@ -61,18 +102,19 @@ impl ApplyContext<'_, '_> {
     /// logins.
     pub(crate) fn record_factor(
         &mut self,
-        factor: Method,
+        factor: PresentedFactor,
         cookie: NewCookie,
     ) -> Result<(), ApplyError> {
         let mut session = self.session()?;
         session.stepped_up = Some(self.now);
+        session.factor = factor.id;
         if let (Holder::Browser(browser), Some(_)) = (&mut session.holder, cookie.presented) {
             if browser.cookie != cookie.presented {
                 return Err(Rejection::SessionRevoked.into());
             }
             (browser.cookie, browser.previous_cookie) = (Some(cookie.hash), None);
-            if !session.methods.contains(&factor) {
-                session.methods.push(factor);
+            if !session.methods.contains(&factor.method) {
+                session.methods.push(factor.method);
             }
         }
         Ok(session.save(self)?)

@@ -1,6 +1,7 @@
 //! Sessions: started by a login, continued by a rotating refresh token, and ended permanently.
 
 mod browser;
+mod continuation;
 mod end;
 mod factors;
 pub mod impersonation;
@@ -17,10 +18,12 @@ mod temporary_password;
 mod tentative;
 mod terms;
 mod transfer;
+mod v3;
 
 pub use browser::{BrowserLogin, NewCookie, PresentedCookie, RecordVisit};
 pub use end::{Expire, LogOut, Revoke, RevokeOthers};
-pub(crate) use end::{end_all, end_restricted, end_some, revoke};
+pub(crate) use end::{end_all, end_every_login, end_restricted, end_some, revoke};
+pub(crate) use factors::PresentedFactor;
 pub use factors::VERIFICATION_TTL;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
@@ -29,7 +32,7 @@ use janua_base::timestamp::Timestamp;
 pub(crate) use providers::assign_provider;
 pub(crate) use records::Impersonation;
 pub use records::{
-    Browser, EndReason, EndedSession, Holder, Method, ProviderEnd, Rotation, Session,
+    Browser, EndReason, EndedSession, FactorId, Holder, Method, ProviderEnd, Rotation, Session,
 };
 pub use refresh::{Refresh, RefreshedSession};
 pub(crate) use refusals::refusals;

@@ -1,7 +1,8 @@
 //! Records of active and ended sessions, with their indexes and reads.
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
+use janua_base::ids::{ConnectionId, CredentialId, DeviceId, OrganizationId, SessionId, UserId};
 use janua_base::named_enum;
 use janua_base::refresh_token::TokenHashes;
 use janua_base::secret::SecretHash;
@@ -79,6 +80,14 @@ impl Method {
     }
 }
 
+/// One factor of a user. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FactorId {
+    /// The authenticator app of this generation, with its backup codes.
+    App(u32),
+    Passkey(CredentialId),
+}
+
 /// An active session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Session {
@@ -119,6 +128,9 @@ pub struct Session {
     pub token: TokenHashes,
     /// The last rotation, for clients that did not receive its response.
     pub rotation: Option<Rotation>,
+    /// The last factor that the session has presented or set up, at its login or since.
+    #[serde(with = "Since::<4>")]
+    pub factor: Option<FactorId>,
 }
 
 impl Record for Session {

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use janua_base::ids::{LdapConnectionId, UserId};
+use janua_base::ids::UserId;
 use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -15,7 +15,7 @@ use crate::frame::command::{ApplyError, Class, Command, Rejection, Reply};
 use crate::frame::context::ApplyContext;
 use crate::frame::view::View;
 use crate::identity::organizations::Timeouts;
-use crate::identity::organizations::access::{self, Authentication, SessionRequest};
+use crate::identity::organizations::access::{self, SessionRequest};
 use crate::identity::users::User;
 
 /// Exchanges a refresh token for the next one.
@@ -62,13 +62,19 @@ impl Command for Refresh {
         if let Some(repeated) = self.repeat(&view, &session, context.address, now)? {
             return Ok(repeated);
         }
-        access::accept_login(&view, Authentication::from(&session))?;
+        let is_v3 = context.version()? < 4;
+        if is_v3 {
+            access::accept_login(&view, (&session).into(), now)?;
+        }
         if self.token_use(&session, now) == TokenUse::Reused {
             return revoke_reused(context, &session);
         }
         context.require_space(Self::CLASS)?;
-        session.require_mfa_rule(&view)?;
-        session.require_recent_entry(&view, now)?;
+        if is_v3 {
+            session.require_factor_and_entry_v3(&view, now)?;
+        } else {
+            session.require_login_rules(&view, now)?;
+        }
         if session.rotation.as_ref().is_some_and(|rotation| rotation.has_key(self.idempotency_key))
         {
             return Err(Rejection::IdempotencyConflict.into());
@@ -120,41 +126,6 @@ impl View<'_> {
         }
         let ended = self.get::<EndedSession>(token.session)?.filter(|ended| ended.family == family);
         Err(ended.map_or(Rejection::InvalidToken, |ended| ended.reason.rejection()).into())
-    }
-}
-
-impl Session {
-    /// Checks that the session may receive another refresh token. A suspended user has no session.
-    pub fn require_renewable(&self, view: &View<'_>, now: Timestamp) -> Result<(), ApplyError> {
-        if self.has_lost_source(view)? || self.is_denied(view, None)? {
-            return Err(Rejection::SessionRevoked.into());
-        }
-        if Timeouts::of(view, self.user)?.has_ended(self, now) {
-            return Err(Rejection::SessionExpired.into());
-        }
-        self.require_login_rules(view, now)
-    }
-
-    /// Checks that the tenant, and the organization or directory that manages the user, still accept the login.
-    pub fn require_login_rules(&self, view: &View<'_>, now: Timestamp) -> Result<(), ApplyError> {
-        access::accept_login(view, Authentication::from(self))?;
-        self.require_mfa_rule(view)?;
-        self.require_recent_entry(view, now)
-    }
-
-    /// Rejects the session of an account that its LDAP directory has not confirmed for too long.
-    pub(super) fn require_recent_entry(
-        &self,
-        view: &View<'_>,
-        now: Timestamp,
-    ) -> Result<(), ApplyError> {
-        if let Some((provider, _)) = &self.provider
-            && let Ok(connection) = provider.parse::<LdapConnectionId>()
-            && view.is_ldap_stale(connection, self.user, now)?
-        {
-            return Err(Rejection::ReauthenticationRequired.into());
-        }
-        Ok(())
     }
 }
 

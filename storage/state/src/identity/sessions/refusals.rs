@@ -2,6 +2,7 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 
 use super::{LOGIN_FAILED, LoginKind, Method};
 use crate::frame::command::{ApplyError, Rejection};
@@ -20,6 +21,7 @@ pub(crate) fn refusals(
     user: &User,
     login: Authentication<'_>,
     kind: LoginKind,
+    now: Timestamp,
 ) -> Result<Vec<Rejection>, ApplyError> {
     let method = login.methods.first().copied().and_then(LoginMethod::of);
     let is_exempt = login.connection.is_some() || kind == LoginKind::Invitation;
@@ -30,14 +32,14 @@ pub(crate) fn refusals(
         ),
         (user.status == Status::Suspended, Rejection::AccountSuspended),
         (user.status == Status::Pending, Rejection::ApprovalRequired),
-        (policy.require_verified_email && !user.is_verified(), Rejection::EmailNotVerified),
+        (policy.lacks_proof_of_address(view, user)?, Rejection::EmailNotVerified),
     ];
     let mut found: Vec<_> =
         rules.into_iter().filter_map(|(applies, rule)| applies.then_some(rule)).collect();
     if let Some(identity) = &user.ldap {
         found.extend(identity.refusal(view, login.methods.first())?);
     }
-    match access::accept_login(view, login) {
+    match access::accept_login(view, login, now) {
         Err(ApplyError::Rejected(rejection)) => found.push(rejection),
         accepted => accepted?,
     }

@@ -24,9 +24,12 @@ impl Command for SelectOrganization {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Claims, ApplyError> {
         let organization = context.organization()?.id;
         let mut session = context.session()?;
-        // Otherwise a session from before the rule would obtain access tokens without a refresh.
-        session.require_mfa_rule(&context.view())?;
-        session.require_recent_entry(&context.view(), context.now)?;
+        // Otherwise a session from before a rule would obtain access tokens without a refresh.
+        if context.version()? < 4 {
+            session.require_factor_and_entry_v3(&context.view(), context.now)?;
+        } else {
+            session.require_login_rules(&context.view(), context.now)?;
+        }
         if !session.is_impersonated() {
             organizations::reveal_membership(context, organization, session.user)?;
         }

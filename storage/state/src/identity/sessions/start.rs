@@ -73,6 +73,7 @@ impl NewSession {
             expires: now.after_ms(self.ttl_ms),
             token: self.token,
             rotation: None,
+            factor: None,
         }
     }
 }
@@ -151,7 +152,8 @@ pub fn start(
     }
     let connection = view.connection_key(login.connection())?;
     let first = Authentication { user: login.user, methods: &[login.first_factor], connection };
-    if let Some(rejection) = refusals(&view, &policy, user, first, login.kind)?.into_iter().next() {
+    let refused = refusals(&view, &policy, user, first, login.kind, context.now)?;
+    if let Some(rejection) = refused.into_iter().next() {
         changes.roll_back(context, user);
         return refuse(context, user, rejection);
     }
@@ -273,6 +275,7 @@ fn create(
             .map(|name| (name, context.now)),
         organization: connection.map(|(organization, _)| organization),
         auth_time: login.auth_time.map_or(context.now, |reported| reported.min(context.now)),
+        factor: login.factor,
         ..new.to_session(login.user, methods, context.now)
     };
     let is_continued = match new.browser {

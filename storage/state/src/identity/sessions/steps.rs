@@ -4,6 +4,7 @@
 //! from the current records each time, or a login that began before MFA became required could finish without
 //! it.
 
+use janua_base::codec::Since;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
@@ -11,7 +12,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{FactorDemand, Method, NewSession, PendingAccount, Session};
+use super::{FactorDemand, FactorId, Method, NewSession, PendingAccount, Session};
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{Grant, OneTimeToken, TokenPayload};
@@ -87,6 +88,9 @@ pub struct Login {
     pub account: Option<Box<PendingAccount>>,
     /// Each step computes it again, before a session can start.
     pub demand: FactorDemand,
+    /// The factor that the login has presented or set up.
+    #[serde(with = "Since::<4>")]
+    pub factor: Option<FactorId>,
 }
 
 impl TokenPayload for Login {
@@ -133,6 +137,7 @@ impl Login {
             token: None,
             account: None,
             demand: FactorDemand::None,
+            factor: None,
         }
     }
 

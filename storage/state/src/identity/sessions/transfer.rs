@@ -2,13 +2,14 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::codec::Since;
 use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Holder, Method, NewSession, Session, StartedSession, start};
+use super::{FactorId, Holder, Method, NewSession, Session, StartedSession, start};
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, Grant, OneTimeToken, TokenPayload};
@@ -56,6 +57,8 @@ pub struct SessionTransfer {
     timed_out: Vec<OrganizationId>,
     organization: OrganizationChoice,
     login: Option<Box<AdmittedLogin>>,
+    #[serde(with = "Since::<4>")]
+    factor: Option<FactorId>,
 }
 
 impl SessionTransfer {
@@ -77,6 +80,7 @@ impl SessionTransfer {
             timed_out,
             organization: OrganizationChoice::Inherited,
             login: None,
+            factor: session.factor,
         }
     }
 }
@@ -185,6 +189,7 @@ impl SessionTransfer {
             authenticated: self.authenticated,
             auth_time: self.auth_time,
             stepped_up: None,
+            factor: self.factor,
             timed_out: self.timed_out,
             organization: match self.organization {
                 OrganizationChoice::Inherited => parent.organization,

@@ -76,6 +76,9 @@ impl Connection {
         if before.as_ref().is_some_and(|before| before.is_enabled) != self.is_enabled {
             ProviderEnd::switch(context, &self.id.to_string(), self.is_enabled)?;
             Remapping::start_if_mapped(context, self.organization)?;
+            if !self.is_enabled {
+                organizations::end_sso_fallback(context, self.organization)?;
+            }
         }
         if self.is_failing() {
             context.put::<FailingConnection>(self.id, &FailingConnection(self.id))?;
@@ -207,6 +210,9 @@ impl Command for DeleteConnection {
         connection.delete(context)?;
         ProviderEnd::switch(context, &self.id.to_string(), false)?;
         Remapping::start_if_mapped(context, connection.organization)?;
+        if connection.is_enabled {
+            organizations::end_sso_fallback(context, connection.organization)?;
+        }
         TestLogin::forget(context, &connection)?;
         context.record(connection.event(CONNECTION_DELETED));
         Ok(())

@@ -69,7 +69,7 @@ impl Command for JoinByDomain {
         let User { profile, status, .. } = user;
         view.require_not_removed(organization.id, profile.email())?;
         organization.require_address(profile.email())?;
-        access::accept_login(&view, (&context.session()?).into())?;
+        access::accept_login(&view, (&context.session()?).into(), context.now)?;
         let role = view.role_mapping(organization.id)?.default_role;
         let mut member = Member::new(organization.id, profile.id, role, context.now);
         member.add(context, &profile)?;

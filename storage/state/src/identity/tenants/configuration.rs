@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -43,6 +44,9 @@ pub struct Configure {
     pub providers: Vec<(String, bool)>,
     /// The new [`TenantDomain::held_urls`], if they change. Only an operator changes them.
     pub held_urls: Option<Vec<String>>,
+    /// True if the change gives the tenant another relying party id, so that its passkeys end.
+    #[serde(with = "Since::<4>")]
+    pub ends_passkeys: bool,
 }
 
 impl Configure {
@@ -92,6 +96,9 @@ impl Command for Configure {
             Self::require_operator(context.principal)?;
             let domain = context.get::<TenantDomain>(())?.unwrap_or_default();
             context.put((), &TenantDomain { held_urls, ..domain })?;
+        }
+        if self.ends_passkeys {
+            context.change_relying_party()?;
         }
         for (name, is_enabled) in &self.providers {
             ProviderEnd::switch(context, name, *is_enabled)?;

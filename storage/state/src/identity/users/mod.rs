@@ -2,6 +2,7 @@
 
 mod account_source;
 mod activity;
+mod authenticator_apps;
 mod erasure;
 mod external_ids;
 mod ldap;
@@ -18,6 +19,7 @@ mod usernames;
 
 pub use account_source::AccountSource;
 pub use activity::{Activity, RecordActivity};
+pub use authenticator_apps::{Factors, Totp};
 pub use erasure::{Erasure, FormerAddress, delete};
 pub(crate) use external_ids::DeletedImport;
 pub use lists::Order;

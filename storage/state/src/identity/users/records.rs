@@ -317,7 +317,8 @@ pub struct Passkey {
     pub backed_up: bool,
     /// The transports of the authenticator, as it reported them.
     pub transports: Vec<String>,
-    /// True from a reset by mail until the passkey has completed a login as its second factor. Its holder may be a stranger.
+    /// True from a reset of the account or its password until the passkey is used beside another login method. Its holder
+    /// may be a stranger.
     pub needs_first_factor: bool,
     /// Time of the registration.
     pub created: Timestamp,

@@ -89,8 +89,8 @@ impl State {
     pub fn steal(&mut self, thief: Party, kind: Kind) -> Option<()> {
         let stolen = self.model.held(Party::Person, kind).filter(|one| !one.is_ended)?;
         self.model.give(thief, kind, stolen.number);
-        if stolen.is_stepped_up {
-            self.model.step_up(thief);
+        if let Some(factor) = stolen.proof {
+            self.model.step_up(thief, factor);
         }
         self.model.account.controllers.insert(thief);
         self.has_changed = true;
@@ -115,9 +115,9 @@ impl State {
         }
         login.into_session().ok()?;
         self.model.give(party, Kind::Session, self.number);
-        if self.presented.iter().any(Credential::is_factor) {
+        if let Some(factor) = self.presented.iter().rfind(|one| one.is_factor()) {
             self.model.account.needs_passkey = false;
-            self.model.step_up(party);
+            self.model.step_up(party, (party, factor.kind));
         }
         Some(())
     }
@@ -276,6 +276,7 @@ impl State {
         self.send(ANONYMOUS, complete)?;
         self.model.prove_address(proof.shows_account);
         self.model.end(|one| matches!(one.kind, Kind::Session | Kind::Password));
+        self.model.account.has_kept_passkey = self.model.has(Kind::Passkey);
         self.model.give(party, Kind::Password, self.number);
         Some(())
     }
@@ -336,7 +337,7 @@ impl State {
         let is_passkey = matches!(proof, Proof::Passkey(_));
         self.send(by, mfa::StepUp { proof, policy: POLICY, cookie: new_cookie(None) })?;
         self.model.account.has_kept_passkey &= !is_passkey;
-        self.model.step_up(party);
+        self.model.step_up(party, (party, if is_passkey { Kind::Passkey } else { Kind::App }));
         Some(())
     }
 
@@ -380,8 +381,7 @@ impl State {
             cookie: new_cookie(None),
         };
         self.send(by, enable)?;
-        self.model.give(party, Kind::App, self.number);
-        self.model.step_up(party);
+        self.model.add_factor(party, Kind::App, self.number);
         self.model.account.allows_disowning = false;
         Some(())
     }
@@ -406,8 +406,16 @@ impl State {
             last_used: None,
         };
         self.send(by, passkeys::Register { challenge, passkey, cookie: new_cookie(None) })?;
-        self.model.give(party, Kind::Passkey, self.number);
-        self.model.step_up(party);
+        self.model.add_factor(party, Kind::Passkey, self.number);
+        Some(())
+    }
+
+    pub fn remove_passkey(&mut self, party: Party) -> Option<()> {
+        let number = self.model.held(party, Kind::Passkey)?.number;
+        let by = self.in_account(party)?;
+        self.send(by, passkeys::Remove { id: passkey_of(number) })?;
+        self.model.end(|one| (one.kind, one.number) == (Kind::Passkey, number));
+        self.model.end(|one| one.kind == Kind::Confirmation);
         Some(())
     }
 }

@@ -111,13 +111,17 @@ fn factor(before: &State, (party, action): Step, after: &State) -> Result<(), Vi
 
 /// Rule 7: whoever has a factor presents one before these accepted steps, whether or not a rule demands it.
 fn sensitive_change(before: &State, (party, action): Step, after: &State) -> Result<(), Violation> {
-    use Action::{AddApp, AddPasskey, DeleteAccount, LinkConnection, LinkProvider, RequestAddress};
+    use Action::{
+        AddApp, AddPasskey, DeleteAccount, LinkConnection, LinkProvider, RemovePasskey,
+        RequestAddress,
+    };
     let model = &before.model;
     let Some(factor) = model.oldest_factor() else { return Ok(()) };
     match action {
-        AddApp | AddPasskey | DeleteAccount | LinkConnection | LinkProvider | RequestAddress => {
+        AddApp | AddPasskey | RemovePasskey | DeleteAccount | LinkConnection | LinkProvider
+        | RequestAddress => {
             let is_stepped_up =
-                model.held(party, Kind::Session).is_some_and(|session| session.is_stepped_up);
+                model.held(party, Kind::Session).is_some_and(|session| session.proof.is_some());
             require(is_stepped_up, "Factor: a session without a factor makes a sensitive change")
         }
         Action::LogInByProvider(holder, _) => {
@@ -172,6 +176,12 @@ fn ends(is_accepted: bool, state: &State) -> Result<(), Violation> {
         let is_live =
             matches!(try_session(state, &session), Ok(()) | Err(Rejection::RestrictedSession));
         require(!is_live, "Ends: an ended session continues")?;
+    }
+    if let Some(id) = state.id().filter(|_| state.model.shuts_out(state.address())) {
+        let world = &state.world;
+        let renews = |one: &Session| one.require_renewable(&world.view(), world.now).is_ok();
+        let has_login = world.list::<Session>(id).iter().any(renews);
+        require(!has_login, "Ends: a removed employee has a login")?;
     }
     Ok(())
 }

@@ -23,6 +23,7 @@ mod worlds;
 
 use std::collections::{BTreeSet, VecDeque};
 
+use janua_state::identity::organizations::Member;
 use janua_state::identity::roles::SystemRole;
 use model::{Address, Kind, Party};
 use state::{ADMIN_USER, State};
@@ -87,6 +88,7 @@ enum Action {
     SetPassword,
     AddApp,
     AddPasskey,
+    RemovePasskey,
     LinkConnection,
     LinkProvider,
     UnlinkProvider,
@@ -132,6 +134,8 @@ enum Action {
     RemoveDomain(Address),
     /// Sets `mfaRequired`.
     RequireMfaOfMembers,
+    /// Sets `ssoRequired`.
+    RequireSso(bool),
     AddAdmin,
     AddMember,
     SetRole(SystemRole),
@@ -230,6 +234,7 @@ impl State {
             Action::SetPassword => self.set_password(party),
             Action::AddApp => self.add_app(party),
             Action::AddPasskey => self.add_passkey(party),
+            Action::RemovePasskey => self.remove_passkey(party),
             Action::LinkConnection => self.link_connection(party),
             Action::LinkProvider => self.link_provider(party),
             Action::UnlinkProvider => self.unlink_provider(party),
@@ -257,6 +262,7 @@ impl State {
             Action::VerifyDomain(address) => self.verify_domain(party, address),
             Action::RemoveDomain(address) => self.remove_domain(party, address),
             Action::RequireMfaOfMembers => self.require_mfa_of_members(party),
+            Action::RequireSso(is_required) => self.require_sso(party, is_required),
             Action::AddAdmin => self.add_member(party, user(ADMIN_USER), SystemRole::Admin),
             Action::AddMember => self.add_member(party, self.id()?, SystemRole::Member),
             Action::SetRole(role) => self.set_role(party, role),
@@ -275,6 +281,8 @@ impl State {
         if self.has_changed {
             self.read_account();
             self.model.add_controllers(self.address());
+            let member = self.id().and_then(|id| self.world.get::<Member>((org(1), id)));
+            self.model.account.is_removed &= member.is_none();
         }
         result
     }

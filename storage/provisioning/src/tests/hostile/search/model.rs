@@ -84,8 +84,9 @@ pub(super) struct Credential {
     pub number: u8,
     /// True if a rule has ended it. Its holder still tries it.
     pub is_ended: bool,
-    /// True for a session that has presented or added a factor. No sequence of the search lasts 15 minutes.
-    pub is_stepped_up: bool,
+    /// The holder and kind of the last factor that a session has presented or added, while that factor exists. No sequence
+    /// of the search lasts 15 minutes.
+    pub proof: Option<(Party, Kind)>,
 }
 
 impl Credential {
@@ -114,6 +115,7 @@ pub(super) struct Model {
     pub domains: BTreeSet<Address>,
     pub is_admin_owner: bool,
     pub requires_mfa: bool,
+    pub requires_sso: bool,
     pub provider: Provider,
     pub account: AccountHistory,
 }
@@ -146,6 +148,8 @@ pub(super) struct AccountHistory {
     pub is_in_mfa_group: bool,
     /// True if the account has founded the organization, or an owner has given it that role (rule 1).
     pub is_owner: bool,
+    /// True from a removal until the next membership.
+    pub is_removed: bool,
     /// True if the account is linked to the connection.
     pub is_linked: bool,
     /// Number of the session that has asked for a new address.
@@ -164,16 +168,40 @@ impl Model {
 
     pub fn give(&mut self, holder: Party, kind: Kind, number: u8) {
         self.credentials.retain(|one| (one.holder, one.kind) != (holder, kind));
-        let credential = Credential { kind, holder, number, is_ended: false, is_stepped_up: false };
+        let credential = Credential { kind, holder, number, is_ended: false, proof: None };
         self.credentials.push(credential);
     }
 
     /// The session of a party has presented a factor. That includes its stolen copies.
-    pub fn step_up(&mut self, party: Party) {
+    pub fn step_up(&mut self, party: Party, factor: (Party, Kind)) {
         let number = self.held(party, Kind::Session).map(|session| session.number);
         for one in &mut self.credentials {
-            one.is_stepped_up |= one.kind == Kind::Session && Some(one.number) == number;
+            if one.kind == Kind::Session && Some(one.number) == number {
+                one.proof = Some(factor);
+            }
         }
+    }
+
+    /// A party adds a factor in its session. The first one ends a pending change of the address (rule 7).
+    pub fn add_factor(&mut self, party: Party, kind: Kind, number: u8) {
+        if self.oldest_factor().is_none() {
+            self.end(|one| one.kind == Kind::Confirmation);
+        }
+        self.give(party, kind, number);
+        self.step_up(party, (party, kind));
+    }
+
+    /// Ends the proofs of the factors that no longer exist (rule 7).
+    pub fn end_proofs_without_factor(&mut self) {
+        let factors = Vec::from_iter(self.credentials.iter().map(|one| (one.holder, one.kind)));
+        for one in &mut self.credentials {
+            one.proof.take_if(|factor| !factors.contains(factor));
+        }
+    }
+
+    /// True if the organization has removed the account, and accepts no other login for its address (rule 3).
+    pub fn shuts_out(&self, address: Option<Address>) -> bool {
+        self.requires_sso && self.account.is_removed && self.manages(address)
     }
 
     /// The oldest factor of the account.

@@ -165,6 +165,15 @@ impl State {
         Some(())
     }
 
+    pub fn require_sso(&mut self, party: Party, is_required: bool) -> Option<()> {
+        let mut changes = Changes::default();
+        changes.settings.sso_required = Some(is_required);
+        self.act(party, "settings:write", Update { changes })?;
+        self.world.run_jobs();
+        self.model.requires_sso = is_required;
+        Some(())
+    }
+
     pub fn leave(&mut self, party: Party) -> Option<()> {
         let by = self.in_account(party)?;
         self.send(by, Leave { organization: org(1) })
@@ -186,6 +195,10 @@ impl State {
     pub fn remove_member(&mut self, party: Party) -> Option<()> {
         self.act(party, "members:write", RemoveMember { user: self.id()? })?;
         self.model.account.is_owner = false;
+        self.model.account.is_removed = true;
+        if self.model.shuts_out(self.address()) {
+            self.model.end(|one| one.kind == Kind::Session);
+        }
         Some(())
     }
 

@@ -160,7 +160,8 @@ impl State {
                 let has_asked = self.model.account.asking_session == Some(number);
                 let is_trusted = stored.methods.contains(&Method::ProviderMfa);
                 let has_factor = stored.methods.iter().any(|one| one.is_second_factor());
-                let is_recent = stored.has_recent_factor(world.now);
+                let is_recent =
+                    stored.has_recent_factor(&world.view(), world.now).expect("no fault");
                 let holders = self
                     .model
                     .credentials
@@ -208,6 +209,7 @@ impl State {
         let mut credentials = self.model.credentials.clone();
         credentials.retain(|credential| self.stored(credential).is_some());
         self.model.credentials = credentials;
+        self.model.end_proofs_without_factor();
         let Some(id) = self.id() else {
             self.model.account = AccountHistory::default();
             return;

@@ -272,6 +272,38 @@ fn no_sequence_of_mapped_roles_makes_an_owner() {
     assert_eq!(coverage, Coverage { states: 54, refused });
 }
 
+#[test]
+fn no_session_of_a_removed_employee_passes_required_single_sign_on() {
+    let backend = [RequireSso(true), RequireSso(false), RemoveMember, AddMember];
+    let coverage = search(
+        &[ORGANIZATION, ACCOUNT, &[(Owner, VerifyDomain(OfPerson))]],
+        &[
+            (Person, &[LogInWithPassword, Leave]),
+            (Owner, &[LogInByConnection(OfPerson), Leave]),
+            (Backend, &backend),
+        ],
+    );
+    assert_eq!(coverage, Coverage { states: 1, refused: vec![] });
+}
+
+#[test]
+fn no_removed_factor_and_no_earlier_request_passes_the_first_factor_of_the_owner() {
+    let thief = [
+        LogInWithPassword,
+        LogInWithPasskey,
+        AddPasskey,
+        RemovePasskey,
+        RequestAddress,
+        ConfirmAddress(Password),
+    ];
+    let person = [AddPasskey, RemovePasskey, AddApp, ResetPassword(Browser)];
+    let coverage = search(
+        &[ACCOUNT, &[(Stranger, Steal(Kind::Password))]],
+        &[(Stranger, &thief), (Person, &person)],
+    );
+    assert_eq!(coverage, Coverage { states: 1, refused: vec![] });
+}
+
 /// The person's only factor is a passkey. The stranger has stolen the password, and has signed in before any rule.
 const PASSKEY: &[Step] =
     &[(Person, AddPasskey), (Stranger, Steal(Kind::Password)), (Stranger, LogInWithPassword)];

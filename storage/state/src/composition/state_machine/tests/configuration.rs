@@ -13,6 +13,7 @@ fn configure(revision: u64, settings: &str) -> Configure {
         paths: vec!["settings.registration".into()],
         address: None,
         held_urls: None,
+        ends_passkeys: false,
         changes_values: false,
         providers: Vec::new(),
     }

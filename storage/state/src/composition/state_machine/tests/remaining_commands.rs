@@ -116,6 +116,7 @@ fn changes_of_tenants_have_events() {
         paths,
         address: None,
         held_urls: None,
+        ends_passkeys: false,
         changes_values: true,
         providers: Vec::new(),
     };

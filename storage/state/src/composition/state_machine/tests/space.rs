@@ -68,6 +68,7 @@ fn configure(world: &World, settings: &str) -> Configure {
         paths: vec!["settings.any".into()],
         address: None,
         held_urls: None,
+        ends_passkeys: false,
         changes_values: true,
         providers: Vec::new(),
     }

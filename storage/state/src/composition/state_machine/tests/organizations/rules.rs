@@ -134,7 +134,7 @@ fn single_sign_on_binds_a_former_owner_who_may_no_longer_use_a_passkey() {
     let accepts = |world: &World, method: Method| {
         let login =
             access::Authentication { user: user(BOB), methods: &[method], connection: None };
-        access::accept_login(&world.view(), login).is_ok()
+        access::accept_login(&world.view(), login, world.now).is_ok()
     };
     assert!(accepts(&world, Method::Passkey));
 

@@ -1,4 +1,4 @@
-//! The second factors of a user.
+//! The authenticator app of a user, with its backup codes.
 
 use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
