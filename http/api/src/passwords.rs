@@ -35,6 +35,10 @@ use crate::mfa::LoginProgress;
 /// has an account gets the same message. Otherwise anyone could find out who is registered.
 const CONFIRM_FIRST: &str = "Open the link that was sent to the address, then log in";
 
+/// The same message, if nothing delivers mails.
+const WAIT_FOR_ADMINISTRATOR: &str =
+    "This server sends no email; ask an administrator to verify the address, then log in";
+
 /// Message if the tenant's setting `registration` is not `open`.
 const REGISTRATION_CLOSED: &str = "Registration is not open; ask an administrator for an account";
 
@@ -184,7 +188,9 @@ async fn register(
     })?;
     let message = match registered.status {
         Status::Pending => Some(Code::ApprovalRequired.message()),
-        _ => registered.login.is_none().then_some(CONFIRM_FIRST),
+        _ if registered.login.is_some() => None,
+        _ if call.tenant()?.require_mail().await.is_ok() => Some(CONFIRM_FIRST),
+        _ => Some(WAIT_FOR_ADMINISTRATOR),
     };
     Ok(CreatedWith(message, registered.into()))
 }

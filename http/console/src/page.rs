@@ -37,6 +37,8 @@ pub struct Page {
     view: String,
     /// The language that the visitor has chosen.
     chosen: Option<String>,
+    /// Value of the cookie that binds forms to the browser.
+    browser_secret: String,
     has_cookie: bool,
 }
 
@@ -56,6 +58,7 @@ impl Page {
             assets: Bundle::for_page().directory(),
             view: parameter(query, "return").filter(is_view).unwrap_or_default(),
             chosen,
+            browser_secret: String::new(),
             has_cookie: false,
         }
     }
@@ -65,17 +68,18 @@ impl Page {
         let mut page = Self::new(&call.query, &call.headers);
         let cookie = ConsoleCookie::Form.of(&call.app, &call.headers);
         page.has_cookie = cookie.is_some();
-        page.frame.form_token = match cookie {
+        page.browser_secret = match cookie {
             Some(cookie) => cookie.expose().into(),
             None => URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>()),
         };
+        page.frame.form_token = form::token(&page.browser_secret);
         page
     }
 
     /// Creates the page of a submitted form, if the form was issued to this browser.
     pub fn posted(call: &Call, token: &str) -> Result<Self, Error> {
         let page = Self::of(call);
-        form::guard(&call.headers, page.has_cookie.then_some(&page.frame.form_token), token)?;
+        form::guard(&call.headers, page.has_cookie.then_some(&page.browser_secret), token)?;
         Ok(page)
     }
 
@@ -139,7 +143,7 @@ impl Page {
         let mut response = html(status, &self.frame, template)?;
         if !self.has_cookie
             && let Some(cookie) =
-                ConsoleCookie::Form.set(&call.app, &self.frame.form_token, FORM_TTL)
+                ConsoleCookie::Form.set(&call.app, &self.browser_secret, FORM_TTL)
         {
             response.headers_mut().append(SET_COOKIE, cookie);
         }

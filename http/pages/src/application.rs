@@ -79,7 +79,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
             Err(error) if error.code().status() == StatusCode::FORBIDDEN => page.go_to_step()?,
             redirected => redirected?,
         };
-    Cookie::Arrival.clear(&call.app, &mut response);
+    Cookie::Arrival(page.owner.id()).clear(&call.app, &mut response);
     Ok(Raw(response))
 }
 

@@ -17,7 +17,6 @@ use url::Url;
 
 use crate::application::ContinueForm;
 use crate::cookies::Cookie;
-use crate::form;
 use crate::hosted_flow::HostedFlow;
 use crate::organizations::memberships;
 use crate::page::Page;
@@ -40,18 +39,13 @@ async fn go_back(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Erro
     };
     // The user may have left or deleted the organization since.
     let mut own = memberships(&call).await?.into_iter().map(|info| info.organization.id);
-    match own.find(|id| page.frame.flow.chosen == Some(marked(*id, &page.frame.form_token))) {
+    match own.find(|id| page.frame.flow.chosen == Some(page.mark_choice(*id))) {
         Some(organization) => {
             let caller = call.session()?;
             page.arrive(&call, (caller.user(), caller.session()), organization, target).await
         }
         None => page.leave_to(&target),
     }
-}
-
-/// Returns the value of the parameter `chosen` for the browser with this form token. No other site can compute it.
-fn marked(organization: OrganizationId, form_token: &str) -> String {
-    form::mark(&format!("chosen {organization}"), form_token)
 }
 
 /// Removes [`PARAMETER`] from a URL, and leaves the spelling of the other parameters.
@@ -75,8 +69,12 @@ pub(crate) fn with_organization(url: Url, organization: OrganizationId) -> Url {
 impl Page {
     /// Makes "Back to app" arrive in an organization, on the following pages of the flow.
     pub(crate) fn choose(&mut self, organization: OrganizationId) {
-        let frame = &mut self.frame;
-        frame.flow.chosen = frame.way_back().map(|_| marked(organization, &frame.form_token));
+        self.frame.flow.chosen = self.frame.way_back().map(|_| self.mark_choice(organization));
+    }
+
+    /// Returns the value of the parameter `chosen` for this browser.
+    fn mark_choice(&self, organization: OrganizationId) -> String {
+        self.mark(&format!("chosen {organization}"))
     }
 
     /// Redirects to a page of an application, with a ticket for the login that the application then starts. The
@@ -103,7 +101,7 @@ impl Page {
         let Raw(mut response) = self.leave_to(&target)?;
         let arrival = Arrival { session, origin: target.origin(), organization };
         let ticket = Arrivals::of(&self.owner).issue_ticket(&arrival);
-        Cookie::Arrival.set(&call.app, &mut response, &ticket, TICKET_TTL.as_secs());
+        Cookie::Arrival(self.owner.id()).set(&call.app, &mut response, &ticket, TICKET_TTL.as_secs());
         Ok(Raw(response))
     }
 
@@ -132,7 +130,7 @@ impl Page {
             return Ok(None);
         }
         let (Some(ticket), Some(callback), Some(organization)) = (
-            Cookie::Arrival.of(&call.app, &call.headers),
+            Cookie::Arrival(self.owner.id()).of(&call.app, &call.headers),
             self.redirect_target().and_then(|url| Url::parse(url.as_str()).ok()),
             flow.organization.as_ref().and_then(|id| id.parse::<OrganizationId>().ok()),
         ) else {

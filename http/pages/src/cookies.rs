@@ -1,5 +1,8 @@
 //! Cookies of the hosted pages. Scripts cannot read them, and forms of other sites are sent without
 //! them.
+//!
+//! Invariant: each cookie belongs to one tenant. Tenants can share a host, and a tenant's style sheet can read its pages.
+//! A shared cookie would let that tenant learn, or replace, what binds a browser to a neighbour's accounts.
 
 use http::HeaderMap;
 use http::header::SET_COOKIE;
@@ -8,46 +11,47 @@ use janua_http::app::App;
 use janua_http::browser::cookies;
 use janua_http::response::output::Response;
 
-/// A cookie of the hosted pages.
+/// A cookie of the hosted pages, with its tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cookie<'a> {
-    /// Binds a form to the browser that received it.
-    Form,
-    /// Secret of the browser's session in a tenant.
+    /// Secret of the browser. Its forms, redirect flows and mailed links have values that derive from it.
+    Form(&'a TenantId),
+    /// Secret of the browser's session.
     Session(&'a TenantId),
-    /// Device token from the last login in a tenant. It outlasts the session.
+    /// Device token from the last login. It outlasts the session.
     Device(&'a TenantId),
     /// Temporary token of a login with open steps.
-    SecondFactor,
+    SecondFactor(&'a TenantId),
     /// Challenge of the code that was mailed last.
-    EmailCode,
+    EmailCode(&'a TenantId),
     /// Token of a setup link, while its page redirects the browser.
-    Setup,
+    Setup(&'a TenantId),
     /// Token of an invitation, while the visitor signs in.
-    Invitation,
+    Invitation(&'a TenantId),
     /// Token of a verification link, while the visitor signs in.
-    Verification,
+    Verification(&'a TenantId),
     /// Ticket that replaces "Continue as …" once.
-    Arrival,
+    Arrival(&'a TenantId),
 }
 
 impl Cookie<'_> {
     /// Returns the name of the cookie, which has a prefix under HTTPS.
     pub fn name(self, is_https: bool) -> String {
-        let name = match self {
-            Self::Form => "janua-form",
-            Self::Session(tenant) if *tenant == TenantId::default_tenant() => "janua-session",
-            Self::Session(tenant) => &format!("janua-session-{tenant}"),
-            Self::Device(tenant) if *tenant == TenantId::default_tenant() => "janua-device",
-            Self::Device(tenant) => &format!("janua-device-{tenant}"),
-            Self::SecondFactor => "janua-second-factor",
-            Self::EmailCode => "janua-email-code",
-            Self::Setup => "janua-setup",
-            Self::Invitation => "janua-invitation",
-            Self::Verification => "janua-verification",
-            Self::Arrival => "janua-arrival",
+        let (kind, tenant) = match self {
+            Self::Form(tenant) => ("janua-form", tenant),
+            Self::Session(tenant) => ("janua-session", tenant),
+            Self::Device(tenant) => ("janua-device", tenant),
+            Self::SecondFactor(tenant) => ("janua-second-factor", tenant),
+            Self::EmailCode(tenant) => ("janua-email-code", tenant),
+            Self::Setup(tenant) => ("janua-setup", tenant),
+            Self::Invitation(tenant) => ("janua-invitation", tenant),
+            Self::Verification(tenant) => ("janua-verification", tenant),
+            Self::Arrival(tenant) => ("janua-arrival", tenant),
         };
-        cookies::name(name, is_https)
+        if *tenant == TenantId::default_tenant() {
+            return cookies::name(kind, is_https);
+        }
+        cookies::name(&format!("{kind}-{tenant}"), is_https)
     }
 
     /// Returns the value of the cookie in a request.

@@ -1,7 +1,7 @@
 //! Forms of the hosted pages and their CSRF protection.
 //!
 //! Invariant: a form is processed only if its request comes from this origin (`Sec-Fetch-Site`, else
-//! `Origin`), and contains the same token as the browser's `SameSite=Lax` cookie. Otherwise another site
+//! `Origin`), and contains the token of the browser's `SameSite=Lax` cookie. Otherwise another site
 //! could submit it for a visitor, for example to sign them in to the attacker's account.
 
 use base64::Engine;
@@ -15,8 +15,14 @@ use sha2::{Digest, Sha256};
 
 /// Rejects a form that another site has sent, or that was issued to another browser.
 pub fn guard(headers: &HeaderMap, cookie: Option<&str>, sent: &str) -> Result<(), Error> {
-    let given = cookie.is_some_and(|cookie| digest(cookie) == digest(sent));
+    let given = cookie.is_some_and(|cookie| digest(&token(cookie)) == digest(sent));
     if given && is_same_origin(headers) { Ok(()) } else { Err(Error::stale_form()) }
+}
+
+/// Returns the token in the forms of the browser with this cookie. It does not reveal the cookie, because a tenant's style
+/// sheet can read a form.
+pub fn token(cookie: &str) -> String {
+    mark("form", cookie)
 }
 
 /// Returns the text of an optional field without the spaces around it; `None` if it is empty.
@@ -63,7 +69,7 @@ mod tests {
             .iter()
             .map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value)))
             .collect();
-        guard(&headers, Some("given"), "given").is_ok()
+        guard(&headers, Some("given"), &token("given")).is_ok()
     }
 
     #[test]
@@ -81,8 +87,9 @@ mod tests {
     #[test]
     fn a_form_is_accepted_only_from_its_browser() {
         let headers = HeaderMap::new();
-        assert!(guard(&headers, Some("a"), "a").is_ok());
-        assert!(guard(&headers, Some("a"), "b").is_err());
+        assert!(guard(&headers, Some("a"), &token("a")).is_ok());
+        assert!(guard(&headers, Some("a"), "a").is_err());
+        assert!(guard(&headers, Some("a"), &token("b")).is_err());
         assert!(guard(&headers, Some("a"), "").is_err());
         assert!(guard(&headers, None, "").is_err());
     }

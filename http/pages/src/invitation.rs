@@ -103,7 +103,7 @@ pub struct InvitationForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let token = parameter(&call.query, "token");
-    let token = token.or_else(|| Cookie::Invitation.of(&call.app, &call.headers));
+    let token = token.or_else(|| Cookie::Invitation(call.tenant().ok()?.id()).of(&call.app, &call.headers));
     let token = Secret::given(&token.unwrap_or_default());
     let mut page = Page::of_secret(&call, &token, Purpose::Invitation, &call.query).await?;
     postpone_application(&mut page);
@@ -128,8 +128,8 @@ fn postpone_application(page: &mut Page) {
 }
 
 /// Stores the token in the browser, so that its next login returns to the invitation.
-pub(crate) fn keep_token(call: &Call, response: &mut Response, token: &str) {
-    Cookie::Invitation.set(&call.app, response, token, COOKIE_TTL);
+pub(crate) fn keep_token(page: &Page, call: &Call, response: &mut Response, token: &str) {
+    Cookie::Invitation(page.owner.id()).set(&call.app, response, token, COOKIE_TTL);
 }
 
 /// Continues after the login for an invitation. Single sign-on and a registration have accepted it already.
@@ -162,7 +162,7 @@ async fn finish(
         Some(target) => page.arrive(call, session, organization, target).await?,
         None => Raw(page.go_to_with("/ui/account", "done=joined")?),
     };
-    Cookie::Invitation.clear(&call.app, &mut response);
+    Cookie::Invitation(page.owner.id()).clear(&call.app, &mut response);
     Ok(Raw(response))
 }
 
@@ -253,7 +253,7 @@ async fn register(
         }
         Some(login) => {
             let Raw(mut response) = page.continue_login(call, login).await?;
-            keep_token(call, &mut response, token.expose());
+            keep_token(page, call, &mut response, token.expose());
             Ok(Raw(response))
         }
         None => page.go_to("/ui/done/pending").map(Raw),
@@ -264,7 +264,7 @@ async fn register(
 fn sign_in(mut page: Page, call: &Call, token: &Secret, email: &str) -> Result<Raw, Error> {
     page.frame.flow.login_hint = Some(email.into());
     let mut response = page.go_to("/ui/sign-in")?;
-    keep_token(call, &mut response, token.expose());
+    keep_token(&page, call, &mut response, token.expose());
     Ok(Raw(response))
 }
 
@@ -287,8 +287,8 @@ fn ended(page: &Page, call: &Call) -> Result<Raw, Error> {
     let notice =
         Notice::new(frame, &t.invitation_ended_title, [&t.invitation_ended_lead]).with(link);
     let Raw(mut response) = page.show(StatusCode::OK, &notice)?;
-    if Cookie::Invitation.of(&call.app, &call.headers).is_some() {
-        Cookie::Invitation.clear(&call.app, &mut response);
+    if Cookie::Invitation(page.owner.id()).of(&call.app, &call.headers).is_some() {
+        Cookie::Invitation(page.owner.id()).clear(&call.app, &mut response);
     }
     Ok(Raw(response))
 }

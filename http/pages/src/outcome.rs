@@ -39,7 +39,7 @@ impl Page {
             LoginResult::Unfinished(login) => {
                 let mut response = self.go_to(super::steps::next_page(&login.steps))?;
                 let seconds = login.expires.since(call.app.services.clock.now()).as_secs();
-                Cookie::SecondFactor.set(
+                Cookie::SecondFactor(self.owner.id()).set(
                     &call.app,
                     &mut response,
                     login.temp_token.expose(),
@@ -67,7 +67,7 @@ impl Page {
             let seconds = MAX_COOKIE_LIFETIME.as_secs();
             Cookie::Device(self.owner.id()).set(&call.app, &mut response, token.expose(), seconds);
         }
-        Cookie::SecondFactor.clear(&call.app, &mut response);
+        Cookie::SecondFactor(self.owner.id()).clear(&call.app, &mut response);
         Raw(response)
     }
 
@@ -145,7 +145,7 @@ impl Page {
             }
             Some(path) => path,
             None if flow.return_to.is_some() => return see_other(&flow.next_page()).map(Raw),
-            None => match Cookie::Invitation.of(&call.app, &call.headers) {
+            None => match Cookie::Invitation(self.owner.id()).of(&call.app, &call.headers) {
                 Some(token) => {
                     return Box::pin(invitation::resume(self, call, session, &token)).await;
                 }

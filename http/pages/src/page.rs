@@ -54,6 +54,8 @@ pub struct Page {
     /// Origin of the application that embeds the node, if it uses the browser's own session in this tenant.
     pub(crate) host_origin: Option<Origin>,
     app: Arc<App>,
+    /// Value of the cookie [`Cookie::Form`]. No page prints it.
+    browser_secret: String,
     has_cookie: bool,
 }
 
@@ -112,7 +114,7 @@ impl Page {
 
     /// Rejects a form that was not issued to this browser.
     pub fn check_form(&self, call: &Call, token: &str) -> Result<(), Error> {
-        let given = self.has_cookie.then_some(self.frame.form_token.as_str());
+        let given = self.has_cookie.then_some(self.browser_secret.as_str());
         form::guard(&call.headers, given, token)
     }
 
@@ -129,16 +131,17 @@ impl Page {
         flow.tenant = (!is_default).then(|| owner.id().clone());
         let chosen = flow.language.as_deref();
         let texts = language::select(&settings.texts, chosen, &call.headers, &settings.mail.locale);
-        let cookie = Cookie::Form.of(&call.app, &call.headers);
+        let cookie = Cookie::Form(owner.id()).of(&call.app, &call.headers);
         let has_cookie = cookie.is_some();
         let draw = || URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>());
+        let browser_secret = cookie.unwrap_or_else(draw);
         let session = call.session().ok();
         let mut added = call.app.account_pages.clone();
         added.retain(|page| (page.is_offered)(&settings));
         let mut frame = Frame {
             flow,
             path,
-            form_token: cookie.unwrap_or_else(draw),
+            form_token: form::token(&browser_secret),
             visitor: session.map(|caller| Person::of(&caller.active.user.profile)),
             tenant_path: format!("/tenants/{}", owner.id()),
             offers: Offers::of(&settings, owner.node().mail.can_deliver(&settings.mail)),
@@ -153,7 +156,7 @@ impl Page {
         }
         let host_origin = host.map(|url| url.origin());
         let app = call.app.clone();
-        let mut page = Self { owner, frame, added, host_origin, app, has_cookie };
+        let mut page = Self { owner, frame, added, host_origin, app, browser_secret, has_cookie };
         if session.is_some() {
             page.frame.navigation = Box::pin(navigation::entries(&page, call)).await?;
         }
@@ -234,14 +237,14 @@ impl Page {
 
     /// Returns the value that binds a redirect flow to this browser.
     pub fn browser_binding(&self) -> String {
-        form::browser_binding(&self.frame.form_token)
+        form::browser_binding(&self.browser_secret)
     }
 
     /// Returns the parameters of the flow for a mailed link, with the marker of this browser.
     pub fn post_login_redirect(&self) -> PostLoginRedirect {
         let flow = &self.frame.flow;
         let mark =
-            flow.expects_response().then(|| form::mark(REQUEST_MARK, &self.frame.form_token));
+            flow.expects_response().then(|| self.mark(REQUEST_MARK));
         PostLoginRedirect { browser: mark, ..flow.post_login_redirect() }
     }
 
@@ -265,16 +268,21 @@ impl Page {
     }
 
     fn browser_identifier(&self) -> SecretHash {
-        SecretHash::of(&form::mark(REGISTERED, &self.frame.form_token))
+        SecretHash::of(&self.mark(REGISTERED))
+    }
+
+    /// Returns a value that identifies this browser and one of its steps. No other site can compute it.
+    pub(crate) fn mark(&self, done: &str) -> String {
+        form::mark(done, &self.browser_secret)
     }
 
     fn has_mark(&self, done: &str, mark: &str) -> bool {
-        self.has_cookie && form::mark(done, &self.frame.form_token) == mark
+        self.has_cookie && self.mark(done) == mark
     }
 
     /// Returns the PKCE code verifier for a redirect flow that this browser has started.
     pub fn verifier(&self) -> String {
-        form::verifier(&self.frame.form_token)
+        form::verifier(&self.browser_secret)
     }
 
     /// Rejects a redirect flow that another browser has started. Otherwise an attacker could sign
@@ -308,7 +316,8 @@ impl Page {
     /// Adds the cookie that binds forms and mailed links to this browser, unless it has one.
     pub(crate) fn with_form_cookie(&self, mut response: Response) -> Raw {
         if !self.has_cookie {
-            Cookie::Form.set(&self.app, &mut response, &self.frame.form_token, FORM_TTL);
+            let cookie = Cookie::Form(self.owner.id());
+            cookie.set(&self.app, &mut response, &self.browser_secret, FORM_TTL);
         }
         Raw(response)
     }

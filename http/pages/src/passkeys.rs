@@ -18,6 +18,7 @@ use janua_http::types::webauthn::{
 use janua_identity::passkeys::{PasskeyOwner, Passkeys};
 use janua_services::unlisted;
 use janua_services::webauthn::{AssertionResponse, AttestationResponse};
+use janua_state::frame::command::Rejection;
 use janua_state::identity::users::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -165,7 +166,7 @@ async fn continue_after_adding(
     if flow.pending.is_some() || flow.sdk_application().is_some() {
         return see_other(&flow.next_page()).map(Raw);
     }
-    let token = Cookie::Invitation.of(&call.app, &call.headers);
+    let token = Cookie::Invitation(page.owner.id()).of(&call.app, &call.headers);
     let Some(token) = token.filter(|_| page.frame.offers.needs_passkey()) else {
         return page.go_to_with(PATH, "done=1").map(Raw);
     };
@@ -229,6 +230,9 @@ pub fn add_passkey_error(page: &mut Page, error: Error) -> Result<StatusCode, Er
         | Code::DeniedByHook
         | Code::AccountSuspended
         | Code::EmailNotVerified => FormErrors::explain(error, &page.frame)?,
+        _ if error.is(&Rejection::PasskeyPaused) => {
+            FormErrors::general(&page.frame.t.passkey_paused)
+        }
         _ => FormErrors::general(&page.frame.t.passkey_failed),
     };
     Ok(status)

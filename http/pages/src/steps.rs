@@ -49,7 +49,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 /// Selects the unfinished login of the browser, for the rate limit.
 pub(super) fn by_cookie(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
-    let token = Cookie::SecondFactor.of(request.app, request.headers)?;
+    let token = Cookie::SecondFactor(request.tenant?).of(request.app, request.headers)?;
     Some(LoginSelector::Token(Secret::given(&token), Purpose::TempToken))
 }
 
@@ -108,7 +108,7 @@ impl Pending {
     }
 
     async fn of(page: &Page, call: &Call) -> Result<Option<Self>, Error> {
-        let Some(token) = Cookie::SecondFactor.of(&call.app, &call.headers) else {
+        let Some(token) = Cookie::SecondFactor(page.owner.id()).of(&call.app, &call.headers) else {
             return Ok(None);
         };
         let token = Secret::given(&token);
@@ -151,7 +151,7 @@ pub(super) async fn go_on(page: &Page, call: &Call) -> Result<Raw, Error> {
         return see_other(&page.frame.flow.next_page()).map(Raw);
     }
     let mut response = page.go_to(EXPIRED)?;
-    Cookie::SecondFactor.clear(&call.app, &mut response);
+    Cookie::SecondFactor(page.owner.id()).clear(&call.app, &mut response);
     Ok(Raw(response))
 }
 

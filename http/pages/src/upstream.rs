@@ -181,7 +181,7 @@ async fn start_login(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, 
     let page = Page::posted(&call, "/ui/sign-in", &form.form_token).await?;
     let Raw(mut response) = depart(&page, &call).await?;
     if !form.token.is_empty() {
-        super::invitation::keep_token(&call, &mut response, &form.token);
+        super::invitation::keep_token(&page, &call, &mut response, &form.token);
     }
     Ok(Raw(response))
 }

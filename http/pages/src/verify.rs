@@ -50,7 +50,7 @@ struct ProofPage<'a> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let kept = || Cookie::Verification.of(&call.app, &call.headers);
+    let kept = || Cookie::Verification(call.tenant().ok()?.id()).of(&call.app, &call.headers);
     let token = parameter(&call.query, "token").or_else(kept).unwrap_or_default();
     let change = parameter(&call.query, "change").unwrap_or_default();
     let page = Page::of_token(&call, &Secret::given(&token), Purpose::EmailToken).await?;
@@ -72,7 +72,7 @@ async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
                 Confirmation::Changed => "/ui/done/address-changed",
                 Confirmation::Restored => "/ui/done/address-restored",
             })?;
-            Cookie::Verification.clear(&call.app, &mut response);
+            Cookie::Verification(page.owner.id()).clear(&call.app, &mut response);
             return Ok(Raw(response));
         }
         Err(RequestError::Rejected(Rejection::InvalidCredentials, _)) => {
@@ -102,7 +102,7 @@ fn ask_for_proof(
     // The query is untrusted, and a cookie has attributes.
     let is_plain = token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
     if is_plain && !account.is_new_address {
-        Cookie::Verification.set(&call.app, &mut response, token, COOKIE_TTL);
+        Cookie::Verification(page.owner.id()).set(&call.app, &mut response, token, COOKIE_TTL);
     }
     Ok(Raw(response))
 }

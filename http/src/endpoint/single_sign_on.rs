@@ -6,7 +6,7 @@
 
 use http::HeaderMap;
 use janua_base::email::EmailAddress;
-use janua_base::ids::ConnectionId;
+use janua_base::ids::{ConnectionId, TenantId};
 use janua_base::secret::{Purpose, Secret};
 
 use super::Endpoint;
@@ -17,6 +17,7 @@ use crate::error::Error;
 /// A request that is not counted or validated yet.
 pub struct UncountedRequest<'a> {
     pub app: &'a App,
+    pub tenant: Option<&'a TenantId>,
     /// The parameter `provider` of the path.
     pub provider: Option<&'a str>,
     pub query: &'a str,

@@ -37,7 +37,7 @@ catalogue! {
     AuthenticationRequired(AuthenticationRequired) = row(S::UNAUTHORIZED, "authentication_required",
         "Sign in and send the access token as Authorization: Bearer");
     /// A password, a passkey or the code of a provider is wrong.
-    InvalidCredentials(InvalidCredentials) = row(S::UNAUTHORIZED, "invalid_credentials",
+    InvalidCredentials(InvalidCredentials, PasskeyPaused) = row(S::UNAUTHORIZED, "invalid_credentials",
         "Invalid credentials")
         .form(None);
     /// The token or key is unknown, expired, revoked or another tenant's.
@@ -105,7 +105,7 @@ catalogue! {
         .form(None);
     /// A login, or the setup of single sign-on or SCIM, requires a verified address.
     EmailNotVerified(EmailNotVerified) = row(S::FORBIDDEN, "email_not_verified",
-        "The email address is not verified; open the link that was sent to it, then try again")
+        "The email address is not verified; verify it by a mailed link or through an administrator, then try again")
         .form(None);
     /// An administrator has suspended the account.
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",
@@ -211,9 +211,10 @@ catalogue! {
     /// Another user, client or resource server has the identifier.
     IdentifierTaken(IdentifierTaken) = row(S::CONFLICT, "identifier_taken",
         "This externalId, clientId, entityId, identifier, host or callback URL is in use; choose another one");
-    /// Passkeys, connections or SAML clients depend on the tenant's URLs. The details have their numbers.
-    DomainInUse(DomainInUse) = row(S::CONFLICT, "domain_in_use",
-        "Passkeys, connections or SAML clients would stop working; to change the URL anyway, set force, or run `janua tenant set` with --force");
+    /// Passkeys, connections or SAML clients depend on the tenant's domain, or members on that of their organization. The
+    /// details have their numbers.
+    DomainInUse(DomainInUse, OrganizationDomainInUse) = row(S::CONFLICT, "domain_in_use",
+        "Passkeys, connections or SAML clients would stop working; to change the domain anyway, set force, or run `janua tenant set` with --force; a document also needs allowDelete");
     /// The organization would have no owner.
     LastOwner(LastOwner, OwnerNotDeletable, LastOperator) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")
@@ -334,7 +335,13 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "This change requires a recent code or passkey; send one to POST /users/me/mfa/step-up, or ask support to remove lost factors"
         }
         Rejection::MfaGroupInUse => {
-            "login.mfaGroupIds applies to this group of a directory, or to one of this connection; change that setting or memberOf first"
+            "login.mfaGroupIds applies to this group, or to one of this connection; change that setting or memberOf first"
+        }
+        Rejection::PasskeyPaused => {
+            "This passkey is paused since a reset; sign in with another method, and use the passkey once as a second factor or for a step-up"
+        }
+        Rejection::OrganizationDomainInUse => {
+            "Members or ssoRequired still use this domain; move the members to another verified domain first, or set force"
         }
         Rejection::TooManyChanges => {
             let limit = format!("A request changes at most {MAX_CHANGES} records and events");

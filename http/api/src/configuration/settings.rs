@@ -170,7 +170,8 @@ impl Planner<'_> {
     /// Runs the command of `PATCH /tenant` in the draft, and returns the tenant's own settings afterwards.
     async fn run_patch(&mut self, cached: &CachedTenant, patch: &Value) -> Result<Value, Error> {
         let settings = patch.as_object().cloned().unwrap_or_default();
-        let changes = TenantChanges { settings, ..TenantChanges::default() };
+        let is_forced = self.options.force && self.options.allow_delete;
+        let changes = TenantChanges { settings, is_forced, ..TenantChanges::default() };
         let view = self.plan.view();
         let tenant = TenantConfiguration::of(self.plan.tenant);
         let texts = own_catalogue(&view)?;

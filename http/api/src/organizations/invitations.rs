@@ -49,7 +49,8 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
                 Code::EmailDomainNotAllowed,
             ]),
         post("/organizations/{orgId}/invites/{inviteId}/resend", WRITE, Limit::Api, resend)
-            .describes("Send an invitation again, with another link"),
+            .describes("Send an invitation again, with another link")
+            .errors(&[Code::MailNotConfigured]),
         delete("/organizations/{orgId}/invites/{inviteId}", WRITE, Limit::Revocation, revoke)
             .describes("Revoke an invitation"),
         get("/users/me/invitations", Access::Session, Limit::Api, list_own).describes(

@@ -35,7 +35,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Turn joining by a verified domain on or off")
             .errors(&[Code::FeatureNotEnabled, Code::DomainNotVerified]),
         delete("/organizations/{orgId}/domains/{domain}", WRITE, Limit::Api, remove)
-            .describes("Remove a domain from an organization"),
+            .describes("Remove a domain from an organization")
+            .errors(&[Code::DomainInUse]),
     ]
 }
 
@@ -60,6 +61,15 @@ pub struct UpdateDomainRequest {
     #[garde(required)]
     #[schema(required = true, value_type = bool)]
     auto_join: Option<bool>,
+}
+
+/// Options of the removal of a domain.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+pub struct DomainRemovalQuery {
+    /// Removes the domain although members or `ssoRequired` use it. These members become guests.
+    #[garde(skip)]
+    force: bool,
 }
 
 /// A domain of an organization, with the TXT record that verifies it.
@@ -131,8 +141,8 @@ async fn update(call: Call, Json(body): Json<UpdateDomainRequest>) -> Result<Dat
     Ok(Data(domains.set_joining(&call.context(), &domain, allows_joining).await?.into()))
 }
 
-async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+async fn remove(call: Call, Query(query): Query<DomainRemovalQuery>) -> Result<Done, Error> {
     let domain: String = call.parameter("domain")?;
-    Domains::of(call.tenant()?).remove(&call.context(), &domain).await?;
+    Domains::of(call.tenant()?).remove(&call.context(), &domain, query.force).await?;
     Ok(Done("Domain removed successfully"))
 }

@@ -385,7 +385,8 @@ pub struct ConfigureRequest {
     #[garde(skip)]
     #[schema(example = "id.acme.com")]
     release_host: Option<String>,
-    /// True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working.
+    /// True to change `publicUrl`, `issuerPath` or `webauthn.rpId` even if passkeys, connections or SAML clients stop
+    /// working. With another `rpId`, all passkeys are removed, and their users receive an email.
     #[garde(skip)]
     #[schema(example = false)]
     force: Option<bool>,

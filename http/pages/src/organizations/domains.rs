@@ -2,6 +2,7 @@
 
 use askama::Template;
 use http::StatusCode;
+use janua_actors::error::{Detail, RequestError};
 use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_identity::organizations::Organizations;
@@ -16,6 +17,7 @@ use utoipa::ToSchema;
 use super::settings::{self, CONNECT, GROUPS_PATH};
 use super::{OrganizationForm, Selected, Tab};
 use crate::frame::Frame;
+use crate::texts::count;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/domains";
@@ -35,6 +37,8 @@ struct DomainsPage<'a> {
     new: &'a str,
     /// Address of the page with the default role.
     roles: String,
+    /// Address of this page.
+    address: String,
 }
 
 struct DomainRow {
@@ -44,6 +48,8 @@ struct DomainRow {
     is_excluded: bool,
     /// True if the error of the submitted form concerns this domain.
     has_error: bool,
+    /// The effects of the removal that the owner has just requested, if it needs a confirmation.
+    losses: Option<String>,
 }
 
 /// Fields of the forms on the page.
@@ -56,6 +62,8 @@ pub(super) struct DomainsForm {
     /// Action: `add`, `verify`, `remove`, or `open` and `close` to turn joining on and off.
     action: String,
     domain: String,
+    /// Not empty if the page has shown the effects of a removal.
+    force: String,
 }
 
 impl OrganizationForm for DomainsForm {
@@ -78,13 +86,43 @@ impl OrganizationForm for DomainsForm {
             "verify" => drop(domains.verify(&context, domain).await?),
             "open" => drop(domains.set_joining(&context, domain, true).await?),
             "close" => drop(domains.set_joining(&context, domain, false).await?),
-            "remove" => domains.remove(&context, domain).await?,
+            "remove" => match domains.remove(&context, domain, !self.force.is_empty()).await {
+                Err(RequestError::Rejected(Rejection::OrganizationDomainInUse, details)) => {
+                    let question = Some(losses(&selected.page.frame, &details));
+                    let Raw(response) = self.show(selected, StatusCode::CONFLICT, question).await?;
+                    return Ok(response);
+                }
+                removed => removed?,
+            },
             _ => return Err(Error::not_found()),
         }
         selected.go_to(PATH, &format!("&done={}", self.action))
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+        self.show(selected, status, None).await
+    }
+}
+
+/// Describes the effects of a removal that needs a confirmation.
+fn losses(frame: &Frame, details: &[Detail]) -> String {
+    let t = &frame.t;
+    let texts = details.iter().filter_map(|detail| match detail.message.parse() {
+        Ok(0) => None,
+        Ok(members) => Some(count(&t.domains_in_use, members)),
+        Err(_) => Some(t.domains_in_use_sso.clone()),
+    });
+    Vec::from_iter(texts).join(" ")
+}
+
+impl DomainsForm {
+    /// Shows the page. With `losses`, it asks whether to remove the form's domain nevertheless.
+    async fn show(
+        &self,
+        selected: &Selected,
+        status: StatusCode,
+        losses: Option<String>,
+    ) -> Result<Raw, Error> {
         if !selected.is_owner {
             return Err(Rejection::OwnerRequired.into());
         }
@@ -96,6 +134,7 @@ impl OrganizationForm for DomainsForm {
         let row = |domain: Domain| DomainRow {
             txt_name: txt_name(&domain.domain),
             is_excluded: !organization.accepts_address(Some(&format!("user@{}", domain.domain))),
+            losses: losses.clone().filter(|_| domain.domain == self.domain),
             has_error: !is_new && domain.domain == self.domain,
             domain,
         };
@@ -114,6 +153,7 @@ impl OrganizationForm for DomainsForm {
             has_feature: features.allows(Features::WITH_DOMAINS),
             new: if is_new { &self.domain } else { "" },
             roles: selected.address(GROUPS_PATH, ""),
+            address: selected.address(PATH, ""),
         };
         page.show(status, &template)
     }

@@ -56,6 +56,10 @@ struct MemberPage<'a> {
     /// True if the role mapping has an entry, so that groups may decide for a former owner.
     maps_groups: bool,
     requires_sso: bool,
+    /// True if the SCIM token ends with the visitor's role of an owner.
+    transfer_ends_token: bool,
+    /// True if it ends with that of the member.
+    is_token_author: bool,
 }
 
 /// Fields of the forms on the page.
@@ -137,6 +141,7 @@ impl OrganizationForm for MemberForm {
         let credentials = Members::of(&page.owner).credentials(&member).await?;
         let is_provisioned = Members::of(&page.owner).is_provisioned(&member).await?;
         let mapping = RoleMappings::of(&page.owner).get(id).await?;
+        let token_author = Members::of(&page.owner).directory_status(id).await?.token_author;
         let is_manual = member.role_source == RoleSource::Manual;
         let is_further = |role: &Choice| role.id != member.role && !role.id.is_system();
         let further = choices(&roles, &frame.t).into_iter().filter(is_further);
@@ -165,6 +170,8 @@ impl OrganizationForm for MemberForm {
             organization: id.to_string(),
             done: done.map(|text| fill(text, "name", person.title())),
             user: member.user.to_string(),
+            transfer_ends_token: token_author == Some(selected.call.session()?.user()),
+            is_token_author: token_author == Some(member.user),
             person,
             role: if is_rejected && self.has_role() {
                 self.role.as_sent().to_owned()

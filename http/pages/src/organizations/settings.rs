@@ -8,13 +8,13 @@ use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{
     self, Confirmation, Domains, FieldValue, Image, IpRanges, RequiredName,
 };
-use janua_identity::organizations::{Lockout, Organizations};
+use janua_identity::organizations::{Lockout, Members, Organizations};
 use janua_identity::pictures::Pictures;
 use janua_identity::single_sign_on::{self, Connections};
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::{Changes, Settings, SettingsChanges};
+use janua_state::identity::organizations::{Changes, DirectoryStatus, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -54,6 +54,7 @@ struct OrganizationSettings<'a> {
     /// True if the section for setup links concerns only the directory.
     is_directory_only: bool,
     connections: Vec<ConnectionRow>,
+    directory: DirectoryStatus,
     /// Address of the page with the directory and the roles of groups.
     groups: String,
     /// Address of the page with the domains, if the organization has any or may add one.
@@ -240,6 +241,7 @@ impl<'a> OrganizationSettings<'a> {
             creates_links: features.allows(Features::WITH_SETUP_LINKS),
             is_directory_only: !features.allows(Feature::Sso) && connections.is_empty(),
             connections: connections.iter().map(|one| ConnectionRow::of(page, one)).collect(),
+            directory: Members::of(&page.owner).directory_status(organization.id).await?,
             groups: selected.address(GROUPS_PATH, ""),
             domains: shows_domains.then(|| selected.address(super::domains::PATH, "")),
             deletes: selected.allows(DELETE),

@@ -12,6 +12,7 @@ use askama::Template;
 use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
+use janua_base::ids::TenantId;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -168,12 +169,11 @@ impl SetupForm {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let token = parameter(&call.query, "token");
-    let token = token.or_else(|| Cookie::Setup.of(&call.app, &call.headers)).unwrap_or_default();
-    let token = Secret::given(&token);
     // After a test login, `state` contains the parameters of the page.
     let returned = parameter(&call.query, "tested").and(parameter(&call.query, "state"));
     let flow = returned.unwrap_or_else(|| call.query.clone());
+    let token = parameter(&call.query, "token").or_else(|| kept_token(&call, &flow));
+    let token = Secret::given(&token.unwrap_or_default());
     let page = Page::of_secret(&call, &token, Purpose::SetupLink, &flow).await?;
     match find(&page, &token).await? {
         Some(setup) => {
@@ -186,11 +186,18 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
             };
             let form = values(&token, &setup);
             let Raw(mut response) = render(&page, StatusCode::OK, &setup, &form, view).await?;
-            Cookie::Setup.set(&call.app, &mut response, token.expose(), COOKIE_TTL);
+            Cookie::Setup(page.owner.id()).set(&call.app, &mut response, token.expose(), COOKIE_TTL);
             Ok(Raw(response))
         }
         None => ended(&page),
     }
+}
+
+/// Returns the token in the cookie of the flow's tenant.
+fn kept_token(call: &Call, flow: &str) -> Option<String> {
+    let named = parameter(flow, "tenant").and_then(|id| id.parse::<TenantId>().ok());
+    let tenant = named.as_ref().or_else(|| Some(call.tenant().ok()?.id()))?;
+    Cookie::Setup(tenant).of(&call.app, &call.headers)
 }
 
 async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
@@ -224,14 +231,14 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
                 "/ui/done/setup-saved"
             };
             let mut response = page.go_to(done)?;
-            Cookie::Setup.clear(&call.app, &mut response);
+            Cookie::Setup(page.owner.id()).clear(&call.app, &mut response);
             return Ok(Raw(response));
         }
         _ => change(&page, &context, &setup, &form).await,
     };
     match acted {
         Ok(mut response) => {
-            Cookie::Setup.set(&call.app, &mut response, token.expose(), COOKIE_TTL);
+            Cookie::Setup(page.owner.id()).set(&call.app, &mut response, token.expose(), COOKIE_TTL);
             Ok(Raw(response))
         }
         Err(error) => {
@@ -262,7 +269,7 @@ async fn change(
         "verify-domain" => {
             Domains::of(owner).verify(context, &form.domain).await?;
         }
-        "remove-domain" => Domains::of(owner).remove(context, &form.domain).await?,
+        "remove-domain" => Domains::of(owner).remove(context, &form.domain, false).await?,
         "choose-saml" => {
             SetupLinks::of(owner).choose_protocol(context, setup, ConnectionKind::Saml).await?
         }

@@ -53,6 +53,7 @@ async fn is_single_sign_on<B: Stream>(
     let body = peek(route.request, route.endpoint, body).await.unwrap_or_default();
     let selector = find(&UncountedRequest {
         app,
+        tenant: caller.tenant().ok().map(|tenant| tenant.id()),
         provider: route.parameters.get("provider"),
         query: head.uri.query().unwrap_or_default(),
         headers: &head.headers,

@@ -18,6 +18,8 @@ pub struct Passkey {
     name: String,
     /// True if the passkey is backed up, for example synchronized to other devices of its owner.
     backed_up: bool,
+    /// True if the passkey does not sign in alone since a reset. One use as a second factor or for a step-up ends this.
+    paused: bool,
     /// Transports that reach the authenticator.
     #[schema(example = json!(["internal", "hybrid"]))]
     transports: Vec<String>,
@@ -33,6 +35,7 @@ impl From<users::Passkey> for Passkey {
             id: passkey.id,
             name: passkey.name,
             backed_up: passkey.backed_up,
+            paused: passkey.needs_first_factor,
             transports: passkey.transports,
             created_at: passkey.created,
             last_used_at: passkey.last_used,

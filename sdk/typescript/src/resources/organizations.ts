@@ -476,8 +476,9 @@ export class Domains extends Resource {
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
    * `organization_not_found`, `resource_not_found` or a common code.
    */
-  remove(orgId: string, domain: string, options?: CallOptions) {
-    return this.request('DELETE /organizations/{orgId}/domains/{domain}', { path: [orgId, domain] }, options);
+  remove(orgId: string, domain: string, { force, ...options }: CallOptions & { force?: boolean } = {}) {
+    const query = { force };
+    return this.request('DELETE /organizations/{orgId}/domains/{domain}', { path: [orgId, domain], query }, options);
   }
 }
 

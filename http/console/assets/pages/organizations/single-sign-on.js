@@ -331,8 +331,32 @@ function domainActions(orgId, { domain, verified, autoJoin }) {
       isDestructive: true,
       description: t('Members with an address at {name} become guests and lose single sign-on.', { name: domain }),
       success: t('Removed {name}.', { name: domain }),
+      alternative: ({ code, details }) => (code === 'domain_in_use' ? forceRemoval(orgId, domain, details) : undefined),
     }),
   );
+}
+
+/**
+ * The removal of a domain that is in use.
+ * @param {string} orgId
+ * @param {string} domain
+ * @param {{ field: string, message: string }[]} details
+ */
+function forceRemoval(orgId, domain, details) {
+  const number = details.find(({ field }) => field === 'members')?.message ?? '0';
+  const members = t('Members who still have an address at {name}: {number}.', { name: domain, number });
+  const rule = t('The organization requires single sign-on, and has no other verified domain.');
+  return action({
+    operation: 'DELETE /organizations/{orgId}/domains/{domain}',
+    path: { orgId, domain },
+    query: { force: true },
+    role: 'admin',
+    label: t('Remove anyway'),
+    title: t('Remove {name} anyway', { name: domain }),
+    isDestructive: true,
+    description: details.some(({ field }) => field === 'ssoRequired') ? `${members} ${rule}` : members,
+    success: t('Removed {name}.', { name: domain }),
+  });
 }
 
 /**

@@ -58,7 +58,7 @@ export function saveSection(tenant, { title, description, fields, showsDefaults 
     fields: fields.map((field) => ({
       isHalf: true,
       ...field,
-      fallback: showsDefaults ? fallback(field.name) : undefined,
+      fallback: showsDefaults && field.name !== 'force' ? fallback(field.name) : undefined,
     })),
     success: t('Saved {name}.', { name: title }),
   });

@@ -96,10 +96,11 @@ const LOCKOUT = {
 /** @type {Section} */
 const PASSKEYS = {
   title: t('Passkeys'),
-  description: t('Passkeys belong to a domain. Existing ones stop working if it changes.'),
+  description: t('Passkeys belong to a domain. It can change only if they are removed, and their users then receive an email.'),
   fields: [
     { name: 'settings.webauthn.rpId', label: t('Domain') },
     { name: 'settings.webauthn.rpName', label: t('Name in authenticators') },
+    { name: 'force', label: t('Remove all passkeys if the domain changes'), type: 'checkbox', isHalf: false },
     { name: 'settings.webauthn.origins', label: t('Origins with passkeys'), type: 'lines', isHalf: false },
     {
       name: 'settings.webauthn.appleAppIds',

@@ -140,14 +140,15 @@ class Domains(Resource):
             encode(params.UpdateDomainRequest, fields),
         )
 
-    def remove(self, organization_id: str, domain: str) -> None:
+    def remove(self, organization_id: str, domain: str, *, force: bool = False) -> None:
         """Remove a domain from an organization.
 
         `DELETE /organizations/{orgId}/domains/{domain}` needs the permission `settings:write` in the organization.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
         `organization_not_found`, `resource_not_found` or a common code.
         """
-        self._run("DELETE", f"/organizations/{segment(organization_id)}/domains/{segment(domain)}")
+        path = f"/organizations/{segment(organization_id)}/domains/{segment(domain)}"
+        self._run("DELETE", path, query={"force": force})
 
 
 class RoleMappings(Resource):
