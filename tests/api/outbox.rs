@@ -79,6 +79,10 @@ async fn a_public_node_offers_mail_only_while_it_can_deliver_it() {
         .await;
     node.configure(json!({ "login": { "methods": ["password", "magicLink", "emailCode"] } })).await;
     let alice = node.register("alice").await;
+    let acme = alice.session.creates_organization("Acme").await;
+    let invites = format!("/organizations/{acme}/invites");
+    let invitation = json!({ "email": "bob@example.com", "role": "member" });
+    let invited = node.manage(Method::POST, &invites, invitation).await.text_of("inviteId");
     let requests = async || {
         let mut answers = Vec::new();
         for path in ["password/forgot", "magic-link/send", "email-code/send", "verify-email/send"] {
@@ -92,6 +96,7 @@ async fn a_public_node_offers_mail_only_while_it_can_deliver_it() {
         answers.push(node.manage(Method::POST, &format!("{user}/welcome"), json!({})).await);
         let kind = json!({ "kind": "password_reset" });
         answers.push(node.manage(Method::POST, &format!("{user}/mails"), kind).await);
+        answers.push(node.manage(Method::POST, &format!("{invites}/{invited}/resend"), json!({})).await);
         answers
     };
     let offers = async || {
@@ -119,6 +124,15 @@ async fn a_public_node_offers_mail_only_while_it_can_deliver_it() {
         assert_ne!(answer.code(), "mail_not_configured");
     }
     server.mail_to(&alice.email).await;
+}
+
+#[tokio::test]
+async fn a_registration_promises_no_link_that_nothing_delivers() {
+    let node = Node::with("http.public_url", "https://id.example.com").start().await;
+    node.configure(json!({ "requireVerifiedEmail": true })).await;
+    let new = json!({ "email": "alice@example.com", "password": PASSWORD });
+    let answer = node.api.post("/auth/register", new).await.expect_ok(201);
+    assert!(answer.text.contains("ask an administrator to verify"), "{}", answer.text);
 }
 
 #[tokio::test]

@@ -139,6 +139,25 @@ async fn a_full_tenant_accepts_logins_refreshes_and_removals() {
 }
 
 #[tokio::test]
+async fn a_full_tenant_removes_a_leaver_from_a_group_and_refuses_the_successor() {
+    let node = Node::start().await;
+    let leaver = node.register("alice").await.id;
+    let successor = node.register("bob").await.id;
+    let with = |user: &str| json!({ "displayName": "Staff", "members": [{ "value": user }] });
+    let group = by_backend(&node, Method::POST, "/scim/v2/Groups", with(&leaver)).await;
+    let path = format!("/scim/v2/Groups/{}", group.member("id"));
+    node.set_quota(1).await;
+
+    let refused = by_backend(&node, Method::PUT, &path, with(&successor)).await;
+    assert!(refused.text.contains("storage quota"), "{}", refused.text);
+    let group = by_backend(&node, Method::GET, &path, Value::Null).await.expect_status(200).text;
+    assert!(!group.contains(&leaver) && !group.contains(&successor), "{group}");
+    node.set_quota(1 << 30).await;
+    let group = by_backend(&node, Method::PUT, &path, with(&successor)).await.expect_status(200);
+    assert!(group.text.contains(&successor), "{}", group.text);
+}
+
+#[tokio::test]
 async fn a_stranger_cannot_fill_a_low_tenant_with_new_secrets() {
     let node = Node::start().await;
     let session = node.register("stranger").await.session;

@@ -208,7 +208,7 @@ async fn a_form_of_another_site_is_rejected() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
-    let token = visitor.cookie("janua-form").expect("a cookie").to_owned();
+    let token = visitor.form_token().to_owned();
     let body = format!("formToken={token}&email=alice%40example.com&password={PASSWORD}");
     let post = |visitor: &Visitor, body: &str| {
         let request = visitor.request(Method::POST, "/ui/sign-in").body(body.to_owned());

@@ -1,5 +1,6 @@
 //! The working day of an administrator, with the default settings and a simulated clock.
 
+use janua_tests::visitor::FORM_TOKEN;
 use http::{Method, Request};
 use janua_tests::Authenticator;
 use janua_tests::mails::token_in;
@@ -28,7 +29,7 @@ impl Browser {
         let token = token_in(invited.json()["data"]["link"]["url"].as_str().unwrap());
         let submit = async |path: &str, credential: &str| {
             let fields = Serializer::new(String::new())
-                .extend_pairs([("formToken", "f"), ("token", &token), ("name", "Ada")])
+                .extend_pairs([("formToken", FORM_TOKEN), ("token", &token), ("name", "Ada")])
                 .extend_pairs([("email", email), ("credential", credential)])
                 .finish();
             let request = Request::post(path).header("cookie", "janua-console-form=f");

@@ -1,5 +1,6 @@
 //! Hosted pages, as requests of a browser.
 
+use janua_tests::visitor::FORM_TOKEN;
 use http::Request;
 use http::request::Builder;
 use serde_json::json;
@@ -10,7 +11,7 @@ use crate::test_server::{PASSWORD, TestServer, bearing, token};
 /// Submits a form. The request must have the cookie `janua-form=f`.
 async fn submit(server: &TestServer, request: Builder, fields: &str) -> TestResponse {
     let request = request.header("content-type", "application/x-www-form-urlencoded");
-    send(&server.app, request, &format!("formToken=f&{fields}")).await
+    send(&server.app, request, &format!("formToken={FORM_TOKEN}&{fields}")).await
 }
 
 #[tokio::test(flavor = "multi_thread")]

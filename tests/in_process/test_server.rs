@@ -1,5 +1,6 @@
 //! Test setup with the HTTP layer, real actors and storage.
 
+use janua_tests::visitor::FORM_TOKEN;
 use std::sync::Arc;
 
 use http::Request;
@@ -123,11 +124,11 @@ impl TestServer {
         answer.json()["data"].clone()
     }
 
-    /// Signs in on the hosted page. Returns the `Cookie` header of the browser, whose form token is `f`.
+    /// Signs in on the hosted page. Returns the `Cookie` header of the browser, whose forms have `FORM_TOKEN`.
     pub async fn sign_in(&self, email: &str) -> String {
         let request = Request::post("/ui/sign-in").header("cookie", "janua-form=f");
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let fields = format!("formToken=f&email={email}&password={PASSWORD}");
+        let fields = format!("formToken={FORM_TOKEN}&email={email}&password={PASSWORD}");
         let answer = send(&self.app, request, &fields).await;
         format!("{}; janua-form=f", answer.header("set-cookie").split(';').next().unwrap())
     }

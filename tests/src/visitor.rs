@@ -11,6 +11,9 @@ use reqwest::header::{ACCEPT, ACCEPT_LANGUAGE, COOKIE, SET_COOKIE};
 use crate::node::{Api, Node, answer};
 use crate::response::Response;
 
+/// The token in the forms of a browser whose cookie `janua-form` is `f`.
+pub const FORM_TOKEN: &str = "acTYRvh7HBUwbgVQ53F3Mg";
+
 /// A browser without scripts; a clone is another tab.
 #[derive(Clone)]
 pub struct Visitor {
@@ -149,6 +152,14 @@ impl Visitor {
     /// Returns a cookie.
     pub fn cookie(&self, name: &str) -> Option<&str> {
         self.cookies.get(name).map(String::as_str)
+    }
+
+    /// Returns the token of the present page's forms.
+    #[track_caller]
+    pub fn form_token(&self) -> &str {
+        let field = self.page.text.split_once("name=\"formToken\"");
+        let token = field.and_then(|(_, rest)| attribute(rest, "value"));
+        token.unwrap_or_else(|| panic!("no form in {}", self.page.text))
     }
 
     /// Deletes all cookies.

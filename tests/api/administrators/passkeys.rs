@@ -8,7 +8,7 @@ use super::*;
 
 /// Requests the options of a ceremony, like the script of the page.
 pub async fn challenge(visitor: &Visitor, path: &str, fields: &str) -> Value {
-    let token = visitor.cookie("janua-console-form").expect("a form");
+    let token = janua_pages::form::token(visitor.cookie("janua-console-form").expect("a form"));
     let request = visitor.request(Method::POST, path).body(format!("formToken={token}{fields}"));
     let request = request.header("Content-Type", "application/x-www-form-urlencoded");
     answer(request).await.expect_ok(200).data().clone()

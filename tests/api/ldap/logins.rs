@@ -360,17 +360,24 @@ async fn a_scim_deactivation_applies_although_its_email_address_cannot() {
 }
 
 #[tokio::test]
-async fn the_password_of_a_directory_removes_no_authenticator_app() {
+async fn an_employee_disowns_the_app_of_a_stranger_but_not_that_of_a_verified_account() {
     let (node, directory) = tokio::join!(ldap::start_node(), ScriptedDirectory::start());
-    let ada = node.register("ada").await;
-    ada.enrol_app().await;
-    directory.add_user("ada");
-    directory.set(&user_dn("ada"), "mail", &[&ada.email]);
     let mut body = directory.connection();
     body["trustEmail"] = true.into();
+    for registered in [node.register("ada").await, node.register_verified("bob").await] {
+        registered.enrol_app().await;
+        let name = registered.email.split('@').next().unwrap();
+        directory.add_user(name);
+        directory.set(&user_dn(name), "mail", &[&registered.email]);
+    }
     ldap::connect(&node, body).await;
-    let body = json!({ "tempToken": log_in(&node, "ada").await.text_of("tempToken") });
-    node.api.post("/auth/login/mfa/disown", body).await.expect_http(404);
+    let disown = async |name: &str| {
+        let body = json!({ "tempToken": log_in(&node, name).await.text_of("tempToken") });
+        node.api.post("/auth/login/mfa/disown", body).await
+    };
+    disown("bob").await.expect_http(404);
+    assert_eq!(disown("ada").await.expect_ok(200).data()["user"]["mfaEnabled"], false);
+    assert!(log_in(&node, "ada").await.data()["session"].is_object());
 }
 
 #[tokio::test]

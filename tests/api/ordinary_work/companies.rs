@@ -130,7 +130,7 @@ async fn a_company_changes_its_domain_and_its_early_employees_keep_their_account
     let bob = bob.at("bob@apex.example");
     acme.entra().rename(&ada_id, &ada).await;
     acme.sign_in(&bob, &bob_id).await;
-    acme.remove_domain("acme.example").await;
+    acme.remove_domain("acme.example", false).await.expect_ok(200);
 
     assert_eq!(acme.role_in(&session).await, "member");
     acme.sign_in(&ada, &ada_id).await;
@@ -147,7 +147,7 @@ async fn a_company_is_bought_and_its_employees_keep_their_accounts() {
     let id = acme.okta().assign(&ada).await;
     let (mut passkey, _) = acme.sign_in(&ada, &id).await.register_passkey().await;
 
-    acme.remove_domain("acme.example").await;
+    acme.remove_domain("acme.example", true).await.expect_ok(200);
     node.verifies_domain(&buyer.customer.id, "acme.example").await;
     let ada = Person { id: "id-at-the-buyer".into(), ..ada };
     assert_eq!(buyer.entra().assign(&ada).await, id);

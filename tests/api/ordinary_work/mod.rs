@@ -4,6 +4,7 @@
 
 mod companies;
 mod directories;
+mod domain_change;
 mod employees;
 
 use janua_tests::customers::Customer;
@@ -104,9 +105,9 @@ impl<'a> Company<'a> {
         self.customer.send(Method::PUT, "/role-mapping", mapping).await.expect_ok(200);
     }
 
-    async fn remove_domain(&self, domain: &str) {
-        let path = format!("/domains/{domain}");
-        self.customer.send(Method::DELETE, &path, Value::Null).await.expect_ok(200);
+    async fn remove_domain(&self, domain: &str, is_forced: bool) -> Response {
+        let path = format!("/domains/{domain}?force={is_forced}");
+        self.customer.send(Method::DELETE, &path, Value::Null).await
     }
 
     /// Completes a login with the connection.

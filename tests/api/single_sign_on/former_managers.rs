@@ -15,7 +15,8 @@ async fn scim(corp: &Customer, method: Method, path: &str, body: Value) -> Respo
 }
 
 async fn remove_domain(corp: &Customer) {
-    corp.send(Method::DELETE, &format!("/domains/{}", corp.domain), json!({})).await.expect_ok(200);
+    let path = format!("/domains/{}?force=true", corp.domain);
+    corp.send(Method::DELETE, &path, json!({})).await.expect_ok(200);
 }
 
 /// Creates an account by the directory, and signs in with its password.
@@ -54,7 +55,7 @@ async fn a_former_manager_neither_signs_in_to_an_account_nor_changes_it() {
 #[tokio::test]
 async fn a_session_from_the_connection_becomes_restricted_with_the_domain_or_the_organization() {
     let (node, dns) = scene().await;
-    for (name, removed) in [("corp", "/domains/corp.example"), ("bolt", "")] {
+    for (name, removed) in [("corp", "/domains/corp.example?force=true"), ("bolt", "")] {
         let (corp, issuer, connection) = connected(&node, &dns, name).await;
         let login = sign_in(&node, &issuer, &connection, &corp.employee("ada")).await;
         let login = login.expect("a login").expect_ok(200);

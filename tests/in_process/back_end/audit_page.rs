@@ -1,5 +1,6 @@
 //! The hosted page with the audit log of an organization, and its export.
 
+use janua_tests::visitor::FORM_TOKEN;
 use http::Request;
 use janua_pages::texts::{Catalogue, placeholders};
 use janua_state::frame::event_type::{EventType, matches};
@@ -59,7 +60,7 @@ impl<'a> Reader<'a> {
     pub async fn post(&self, path: &str, fields: &str) -> TestResponse {
         let request = Request::post(path).header("cookie", &self.cookie);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        send(&self.product.server.app, request, &format!("formToken=f&{fields}")).await
+        send(&self.product.server.app, request, &format!("formToken={FORM_TOKEN}&{fields}")).await
     }
 
     pub async fn export(&self, filter: &str) -> TestResponse {

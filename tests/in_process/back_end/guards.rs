@@ -1,5 +1,6 @@
 //! The requests behind the guards of an application: access tokens, groups, features and the overview.
 
+use janua_tests::visitor::FORM_TOKEN;
 use janua_services::jwt::Jwt;
 
 use super::*;
@@ -28,7 +29,7 @@ impl Product {
         let cookies = self.server.sign_in("bob@example.com").await;
         let request = Request::post(format!("/ui/continue?redirect_uri={origin}/auth/callback"));
         let request = request.header("cookie", cookies).header("content-type", FORM);
-        let page = send(&self.server.app, request, "formToken=f").await;
+        let page = send(&self.server.app, request, &format!("formToken={FORM_TOKEN}")).await;
         let code = json!({ "code": page.header("refresh").split_once("code=").unwrap().1 });
         (client, token(&data(self.server.post("/auth/oauth/exchange", code).await)))
     }

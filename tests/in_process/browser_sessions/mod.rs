@@ -2,6 +2,7 @@
 
 mod thieves;
 
+use janua_tests::visitor::FORM_TOKEN;
 use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine;
@@ -44,7 +45,7 @@ impl<'a> Browser<'a> {
 
     pub async fn post(&mut self, path: &str, fields: &str) -> TestResponse {
         let form = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
-        let body = format!("formToken={}&{fields}", self.cookies["janua-form"]);
+        let body = format!("formToken={}&{fields}", janua_pages::form::token(&self.cookies["janua-form"]));
         self.send(form, &body).await
     }
 
@@ -221,7 +222,7 @@ async fn the_cookie_is_no_token_and_no_token_is_a_cookie() {
     }
     let form = bearing(Request::post(format!("/ui/continue?{APPLICATION}")), &token(&first));
     let form = form.header("content-type", "application/x-www-form-urlencoded");
-    Browser::new(&server).send(form, "formToken=f").await.expect_error(401, "invalid_token");
+    Browser::new(&server).send(form, &format!("formToken={FORM_TOKEN}")).await.expect_error(401, "invalid_token");
     assert_eq!(browser.status("/ui/account").await, 200);
 }
 

@@ -1,5 +1,6 @@
 //! The ways into an account: registration, invitations and single sign-on, by page and by API.
 
+mod company_changes;
 mod employees;
 mod group_roles;
 mod invitations;
@@ -9,6 +10,7 @@ mod passkeys;
 mod removals;
 mod restricted_tokens;
 mod table;
+mod thieves;
 
 use janua::Node;
 use janua_tests::Response;

@@ -3,6 +3,7 @@
 use janua::api::EventKind;
 use janua_tests::node::answer;
 use janua_tests::users::{PASSWORD, User};
+use janua_tests::visitor::Visitor;
 use janua_tests::{Response, Session, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -13,6 +14,14 @@ const ANN: &str = "ann@acme.example";
 
 /// The configuration file of `docs/guides/b2b-application.md`. A test of the SDK compares it with the guide.
 const GUIDE: &str = include_str!("../../../sdk/typescript/examples/b2b/janua.yaml");
+
+/// The things that continue the logins of one employee.
+struct Logins {
+    user: String,
+    session: Session,
+    browser: Visitor,
+    key: String,
+}
 
 /// Acme with a connection and a directory.
 struct Company {
@@ -43,6 +52,38 @@ impl Company {
     async fn remove(&self, user: &str) {
         let path = format!("{}/members/{user}", self.path);
         self.scene.manage(Method::DELETE, &path, Value::Null).await;
+    }
+
+    async fn require_single_sign_on(&self) {
+        let required = json!({ "settings": { "ssoRequired": true } });
+        self.scene.manage(Method::PATCH, &self.path, required).await;
+    }
+
+    /// Signs an employee in by the API and in a browser, and creates a personal key.
+    async fn log_in_everywhere(&self, email: &str) -> Logins {
+        let scene = &self.scene;
+        scene.configure(json!({ "accessKeys": { "enabled": true } })).await;
+        let login = self.sign_in(email).await.expect_ok(200);
+        let session = Session::of(&scene.api, login.data());
+        let created = session.post("/users/me/access-keys", json!({ "name": "Script" })).await;
+        let mut browser = scene.open(SIGN_IN).await;
+        browser.submit(SIGN_IN, &[("email", email), ("action", "sso")]).await;
+        scene.return_from_issuer(&mut browser, email).await;
+        let key = created.expect_ok(201).text_of("key");
+        Logins { user: login.text_of("user.id"), session, browser, key }
+    }
+
+    /// Returns for the refresh token, the cookie and the key whether it works.
+    async fn try_logins(&self, logins: &mut Logins) -> [bool; 3] {
+        let refreshed = logins.session.refresh().await;
+        if refreshed.status == 200 {
+            logins.session = Session::of(&self.scene.api, refreshed.data());
+        }
+        logins.browser.go_to("/ui/account").await;
+        let key = json!({ "key": logins.key });
+        let verified = self.scene.manage(Method::POST, "/access-keys/verify", key).await;
+        let has_page = logins.browser.page.text.contains("Your account");
+        [refreshed.status == 200, has_page, verified.data()["valid"] == true]
     }
 
     /// Sends a request of the directory, which must succeed.
@@ -124,8 +165,11 @@ async fn required_single_sign_on_binds_a_member_a_removed_employee_and_an_outsid
     scene.manage(Method::PATCH, &acme.path, json!({ "settings": { "ssoRequired": true } })).await;
     acme.remove(&removed).await;
 
-    for (email, session) in emails.into_iter().zip(sessions) {
+    sessions.remove(1).expect_revoked().await;
+    for session in sessions {
         session.refresh().await.expect_error(403, "sso_required");
+    }
+    for email in emails {
         api.login(email, PASSWORD).await.expect_error(403, "sso_required");
         scene.log_in_at(PROVIDER, &claims(email)).await.expect_error(403, "sso_required");
         api.post("/auth/magic-link/send", json!({ "email": email })).await.expect_ok(200);
@@ -216,8 +260,6 @@ async fn an_embedding_application_receives_a_deactivation_and_its_end() {
 async fn a_removed_employee_cannot_move_her_account_out_of_required_single_sign_on() {
     let acme = Company::start().await;
     let scene = &acme.scene;
-    let required = json!({ "settings": { "ssoRequired": true } });
-    scene.manage(Method::PATCH, &acme.path, required).await;
     let login = acme.sign_in("ann@acme.example").await.expect_ok(200);
     let session = Session::of(&scene.api, login.data());
     let private = json!({ "email": "ann@example.com" });
@@ -225,6 +267,7 @@ async fn a_removed_employee_cannot_move_her_account_out_of_required_single_sign_
     let link = json!({ "token": scene.last_mail("ann@example.com").await.unwrap().token() });
 
     acme.remove(&login.text_of("user.id")).await;
+    acme.require_single_sign_on().await;
     session.put("/users/me", private).await.expect_error(403, "sso_required");
     let confirm = async || session.post("/users/me/verify-email/confirm", link.clone()).await;
     confirm().await.expect_error(403, "sso_required");
@@ -232,4 +275,58 @@ async fn a_removed_employee_cannot_move_her_account_out_of_required_single_sign_
     let member = json!({ "userId": login.text_of("user.id"), "role": "member" });
     scene.manage(Method::POST, &format!("{}/members", acme.path), member).await;
     confirm().await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_removal_under_required_single_sign_on_ends_every_login_for_good() {
+    let acme = Company::start().await;
+    acme.require_single_sign_on().await;
+    let mut ann = acme.log_in_everywhere(ANN).await;
+    let mut colleague = acme.log_in_everywhere("bob@acme.example").await;
+    acme.remove(&ann.user).await;
+    assert_eq!(acme.try_logins(&mut ann).await, [false; 3]);
+    assert_eq!(acme.try_logins(&mut colleague).await, [true; 3]);
+
+    acme.scene.invite(&acme.path, ANN).await;
+    assert_eq!(acme.join(ANN).await, ann.user);
+    assert_eq!(acme.try_logins(&mut ann).await, [false; 3]);
+}
+
+#[tokio::test]
+async fn single_sign_on_that_is_required_later_stops_a_removed_employee_but_not_one_who_may_return()
+{
+    let acme = Company::start().await;
+    let scene = &acme.scene;
+    let mut ann = acme.log_in_everywhere(ANN).await;
+    let mut leaver = acme.log_in_everywhere("bob@acme.example").await;
+    let other = scene.organization("globex", false).await;
+    scene.manage(Method::POST, &format!("{other}/members"), json!({ "userId": ann.user })).await;
+    acme.remove(&ann.user).await;
+    leaver.session.post(&format!("{}/leave", acme.path), json!({})).await.expect_ok(200);
+    assert_eq!(acme.try_logins(&mut ann).await, [true; 3]);
+
+    acme.require_single_sign_on().await;
+    assert_eq!(acme.try_logins(&mut ann).await, [false; 3]);
+    // The selection of another organization would issue a new access token.
+    let selected = ann.session.post(&format!("{other}/switch"), json!({})).await;
+    selected.expect_error(403, "sso_required");
+    assert_eq!(acme.try_logins(&mut leaver).await, [true; 3]);
+
+    let connection = format!("{}/connections/{}", acme.path, acme.connection);
+    scene.manage(Method::PATCH, &connection, json!({ "jitProvisioning": false })).await;
+    assert_eq!(acme.try_logins(&mut leaver).await, [false; 3]);
+}
+
+#[tokio::test]
+async fn disabling_a_connection_lets_no_other_provider_count_as_single_sign_on() {
+    let acme = Company::start().await;
+    let scene = &acme.scene;
+    acme.require_single_sign_on().await;
+    acme.join(ANN).await;
+    let connection = format!("{}/connections/{}", acme.path, acme.connection);
+    scene.manage(Method::PATCH, &connection, json!({ "enabled": false })).await;
+    scene.log_in_at(PROVIDER, &claims(ANN)).await.expect_error(403, "sso_required");
+
+    scene.manage(Method::PATCH, &acme.path, json!({ "settings": { "ssoFallback": true } })).await;
+    scene.log_in_at(PROVIDER, &claims(ANN)).await.expect_ok(200);
 }

@@ -1,5 +1,6 @@
 //! An application with guarded routes, on a temporary node.
 
+use janua_tests::visitor::FORM_TOKEN;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::routing::{any, get};
@@ -119,7 +120,7 @@ impl Product {
     /// Signs in on the hosted page of a tenant, and returns the cookie of the session as `name=value`.
     pub async fn cookie(&self, tenant: &str, email: &str, password: &str) -> String {
         let path = format!("/id/ui/sign-in?tenant={tenant}");
-        let fields = format!("formToken=f&email={email}&password={password}");
+        let fields = format!("formToken={FORM_TOKEN}&email={email}&password={password}");
         let page = self.post(&path, &[FORM, ("cookie", "janua-form=f")], &fields).await;
         let lines = page.headers.get_all("set-cookie").iter();
         let mut cookies = lines.filter_map(|line| line.to_str().ok()?.split(';').next());

@@ -1,5 +1,6 @@
 //! Access tokens at the guards of an application that embeds a node.
 
+use janua_tests::visitor::FORM_TOKEN;
 use axum::Router;
 use axum::routing::get;
 use janua::api::{Method, json};
@@ -19,7 +20,7 @@ async fn enter_application(product: &Product, user: &TestUser, name: &str) -> (S
     let cookie = product.cookie("default", &user.email, &user.password).await;
     let cookies = format!("{cookie}; janua-form=f");
     let path = format!("/id/ui/continue?redirect_uri={origin}/auth/callback");
-    let page = product.post(&path, &[FORM, ("cookie", &cookies)], "formToken=f").await;
+    let page = product.post(&path, &[FORM, ("cookie", &cookies)], &format!("formToken={FORM_TOKEN}")).await;
     let code = json!({ "code": page.header("refresh").split_once("code=").unwrap().1 });
     let login = product.post("/id/auth/oauth/exchange", &[JSON], &code.to_string()).await;
     (text(&client["id"]), login.text_of("session.accessToken"))
