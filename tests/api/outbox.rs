@@ -96,7 +96,9 @@ async fn a_public_node_offers_mail_only_while_it_can_deliver_it() {
         answers.push(node.manage(Method::POST, &format!("{user}/welcome"), json!({})).await);
         let kind = json!({ "kind": "password_reset" });
         answers.push(node.manage(Method::POST, &format!("{user}/mails"), kind).await);
-        answers.push(node.manage(Method::POST, &format!("{invites}/{invited}/resend"), json!({})).await);
+        answers.push(
+            node.manage(Method::POST, &format!("{invites}/{invited}/resend"), json!({})).await,
+        );
         answers
     };
     let offers = async || {

@@ -1,9 +1,9 @@
 //! The working day of an administrator, with the default settings and a simulated clock.
 
-use janua_tests::visitor::FORM_TOKEN;
 use http::{Method, Request};
 use janua_tests::Authenticator;
 use janua_tests::mails::token_in;
+use janua_tests::visitor::FORM_TOKEN;
 use serde_json::{Value, json};
 use url::form_urlencoded::Serializer;
 

@@ -1,8 +1,8 @@
 //! Hosted pages, as requests of a browser.
 
-use janua_tests::visitor::FORM_TOKEN;
 use http::Request;
 use http::request::Builder;
+use janua_tests::visitor::FORM_TOKEN;
 use serde_json::json;
 
 use crate::support::{TestResponse, send};

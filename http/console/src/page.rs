@@ -142,8 +142,7 @@ impl Page {
     ) -> Result<Raw, Error> {
         let mut response = html(status, &self.frame, template)?;
         if !self.has_cookie
-            && let Some(cookie) =
-                ConsoleCookie::Form.set(&call.app, &self.browser_secret, FORM_TTL)
+            && let Some(cookie) = ConsoleCookie::Form.set(&call.app, &self.browser_secret, FORM_TTL)
         {
             response.headers_mut().append(SET_COOKIE, cookie);
         }

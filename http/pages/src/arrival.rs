@@ -101,7 +101,12 @@ impl Page {
         let Raw(mut response) = self.leave_to(&target)?;
         let arrival = Arrival { session, origin: target.origin(), organization };
         let ticket = Arrivals::of(&self.owner).issue_ticket(&arrival);
-        Cookie::Arrival(self.owner.id()).set(&call.app, &mut response, &ticket, TICKET_TTL.as_secs());
+        Cookie::Arrival(self.owner.id()).set(
+            &call.app,
+            &mut response,
+            &ticket,
+            TICKET_TTL.as_secs(),
+        );
         Ok(Raw(response))
     }
 

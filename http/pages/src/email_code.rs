@@ -54,7 +54,12 @@ pub async fn send(
     let link = page.frame.offers.magic_link.then(|| page.post_login_redirect());
     let (_, challenge) = EmailCodes::of(&page.owner).send(context, email, link.as_ref()).await?;
     let mut response = page.go_to(PATH)?;
-    Cookie::EmailCode(page.owner.id()).set(&call.app, &mut response, challenge.expose(), TTL.as_secs());
+    Cookie::EmailCode(page.owner.id()).set(
+        &call.app,
+        &mut response,
+        challenge.expose(),
+        TTL.as_secs(),
+    );
     Ok(Raw(response))
 }
 
@@ -79,8 +84,9 @@ async fn verify(call: Call, Form(form): Form<EmailCodeForm>) -> Result<Raw, Erro
 }
 
 async fn log_in(page: &Page, call: &Call, form: &EmailCodeForm) -> Result<LoginResult, Error> {
-    let challenge =
-        Secret::given(&Cookie::EmailCode(page.owner.id()).of(&call.app, &call.headers).unwrap_or_default());
+    let challenge = Secret::given(
+        &Cookie::EmailCode(page.owner.id()).of(&call.app, &call.headers).unwrap_or_default(),
+    );
     let context = page.mailed_context(call).await?;
     let code = form.code.checked("code")?;
     Ok(EmailCodes::of(&page.owner).log_in(&context, &challenge, code.expose()).await?)

@@ -103,7 +103,8 @@ pub struct InvitationForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let token = parameter(&call.query, "token");
-    let token = token.or_else(|| Cookie::Invitation(call.tenant().ok()?.id()).of(&call.app, &call.headers));
+    let token =
+        token.or_else(|| Cookie::Invitation(call.tenant().ok()?.id()).of(&call.app, &call.headers));
     let token = Secret::given(&token.unwrap_or_default());
     let mut page = Page::of_secret(&call, &token, Purpose::Invitation, &call.query).await?;
     postpone_application(&mut page);

@@ -243,8 +243,7 @@ impl Page {
     /// Returns the parameters of the flow for a mailed link, with the marker of this browser.
     pub fn post_login_redirect(&self) -> PostLoginRedirect {
         let flow = &self.frame.flow;
-        let mark =
-            flow.expects_response().then(|| self.mark(REQUEST_MARK));
+        let mark = flow.expects_response().then(|| self.mark(REQUEST_MARK));
         PostLoginRedirect { browser: mark, ..flow.post_login_redirect() }
     }
 

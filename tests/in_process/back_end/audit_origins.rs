@@ -1,7 +1,7 @@
 //! The IP addresses and user agents that an organization reads in its audit log.
 
-use janua_tests::visitor::FORM_TOKEN;
 use http::request::Builder;
+use janua_tests::visitor::FORM_TOKEN;
 
 use super::*;
 use crate::support::send;

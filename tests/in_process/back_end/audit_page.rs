@@ -1,9 +1,9 @@
 //! The hosted page with the audit log of an organization, and its export.
 
-use janua_tests::visitor::FORM_TOKEN;
 use http::Request;
 use janua_pages::texts::{Catalogue, placeholders};
 use janua_state::frame::event_type::{EventType, matches};
+use janua_tests::visitor::FORM_TOKEN;
 use serde_json::{Value, json};
 
 use super::{Product, data, register, text};

@@ -1,7 +1,7 @@
 //! The requests behind the guards of an application: access tokens, groups, features and the overview.
 
-use janua_tests::visitor::FORM_TOKEN;
 use janua_services::jwt::Jwt;
+use janua_tests::visitor::FORM_TOKEN;
 
 use super::*;
 use crate::clock::Machine;

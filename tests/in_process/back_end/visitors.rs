@@ -1,7 +1,7 @@
 //! The requests that the middleware of an application sends for its visitors.
 
-use janua_tests::visitor::FORM_TOKEN;
 use janua_services::jwt::Jwt;
+use janua_tests::visitor::FORM_TOKEN;
 
 use super::*;
 use crate::clock::Machine;

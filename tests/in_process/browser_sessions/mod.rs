@@ -45,7 +45,8 @@ impl<'a> Browser<'a> {
 
     pub async fn post(&mut self, path: &str, fields: &str) -> TestResponse {
         let form = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
-        let body = format!("formToken={}&{fields}", janua_pages::form::token(&self.cookies["janua-form"]));
+        let body =
+            format!("formToken={}&{fields}", janua_pages::form::token(&self.cookies["janua-form"]));
         self.send(form, &body).await
     }
 
@@ -222,7 +223,10 @@ async fn the_cookie_is_no_token_and_no_token_is_a_cookie() {
     }
     let form = bearing(Request::post(format!("/ui/continue?{APPLICATION}")), &token(&first));
     let form = form.header("content-type", "application/x-www-form-urlencoded");
-    Browser::new(&server).send(form, &format!("formToken={FORM_TOKEN}")).await.expect_error(401, "invalid_token");
+    Browser::new(&server)
+        .send(form, &format!("formToken={FORM_TOKEN}"))
+        .await
+        .expect_error(401, "invalid_token");
     assert_eq!(browser.status("/ui/account").await, 200);
 }
 

@@ -69,7 +69,9 @@ async fn an_access_token_ends_the_cookie_and_receives_none() {
     let (mut browser, first, _) = with_two_applications(&server).await;
     let form = bearing(Request::post("/ui/account"), &token(&first));
     let form = form.header("content-type", "application/x-www-form-urlencoded");
-    let response = Browser::new(&server).send(form, &format!("formToken={FORM_TOKEN}&action=end-others")).await;
+    let response = Browser::new(&server)
+        .send(form, &format!("formToken={FORM_TOKEN}&action=end-others"))
+        .await;
     assert_eq!((response.status, response.header("set-cookie")), (303, ""));
     assert_eq!((me(&server, &first).await, browser.status("/ui/account").await), (200, 401));
 }

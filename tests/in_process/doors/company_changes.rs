@@ -24,7 +24,8 @@ impl Scene {
     async fn add_member(&self, organization: &str, email: &str) -> String {
         let user = json!({ "email": email, "password": PASSWORD, "emailVerified": true });
         let id = self.manage(Method::POST, "/users", user).await.text_of("id");
-        self.manage(Method::POST, &format!("{organization}/members"), json!({ "userId": id })).await;
+        self.manage(Method::POST, &format!("{organization}/members"), json!({ "userId": id }))
+            .await;
         id
     }
 }
@@ -123,7 +124,10 @@ async fn a_group_that_requires_a_factor_is_deleted_only_after_its_rule() {
     let id = scene.manage(Method::POST, "/groups", json!({ "name": "staff" })).await.text_of("id");
     scene.configure(json!({ "login": { "mfaGroupIds": [id] } })).await;
     let path = format!("/groups/{id}");
-    scene.try_manage(Method::DELETE, &path, Value::Null).await.expect_error(409, "managed_resource");
+    scene
+        .try_manage(Method::DELETE, &path, Value::Null)
+        .await
+        .expect_error(409, "managed_resource");
     scene.configure(json!({ "login": { "mfaGroupIds": [] } })).await;
     scene.manage(Method::DELETE, &path, Value::Null).await;
 }

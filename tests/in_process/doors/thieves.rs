@@ -67,7 +67,8 @@ async fn after_a_password_reset_only_the_passkey_that_the_owner_confirms_signs_i
 }
 
 #[tokio::test]
-async fn after_a_password_reset_a_linked_account_signs_in_only_as_the_mailbox_or_after_a_new_link() {
+async fn after_a_password_reset_a_linked_account_signs_in_only_as_the_mailbox_or_after_a_new_link()
+{
     let scene = Scene::start().await;
     let ann = scene.create_ann().await;
     let thief = claims("mallory@example.com");
@@ -86,6 +87,25 @@ async fn after_a_password_reset_a_linked_account_signs_in_only_as_the_mailbox_or
     assert_eq!(scene.log_in_at(PROVIDER, &claims(ANN)).await.text_of("user.id"), ann.id);
     scene.reset_password().await;
     assert_eq!(scene.log_in_at(PROVIDER, &claims(ANN)).await.text_of("user.id"), ann.id);
+}
+
+#[tokio::test]
+async fn an_export_omits_what_a_reset_has_paused_and_suspends_only_a_user_who_needs_it() {
+    let scene = Scene::start().await;
+    let ann = scene.create_ann().await;
+    scene.link(&ann.session, &claims("mallory@example.com")).await;
+    ann.session.register_passkey().await;
+    scene.reset_password().await;
+    for (mfa, causes) in [("optional", Value::Null), ("required", json!(["second_factor"]))] {
+        scene.configure(json!({ "login": { "mfa": mfa } })).await;
+        let export = scene.api.request(Method::POST, "/admin/tenants/default/users/export");
+        let export = export.bearer_auth(scene.node.keys().unwrap().operator_token());
+        let page = answer(export.json(&json!({}))).await.expect_ok(200).data().clone();
+        assert_eq!(page["omitted"], json!({ "paused links": 1, "paused passkeys": 1 }));
+        let line = &page["users"][0];
+        assert_eq!([&line["passkeys"], &line["identities"]], [&Value::Null; 2]);
+        assert_eq!(line["suspendFor"], causes);
+    }
 }
 
 #[tokio::test]

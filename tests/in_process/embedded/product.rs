@@ -1,6 +1,5 @@
 //! An application with guarded routes, on a temporary node.
 
-use janua_tests::visitor::FORM_TOKEN;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::routing::{any, get};
@@ -11,6 +10,7 @@ use janua::api::{
 use janua::{Builder, Caller, Node, Session, TemporaryNode, TestUser};
 use janua_tests::Response;
 use janua_tests::node::Api;
+use janua_tests::visitor::FORM_TOKEN;
 use janua_tests::visitor::Visitor;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;

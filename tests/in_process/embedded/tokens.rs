@@ -1,11 +1,11 @@
 //! Access tokens at the guards of an application that embeds a node.
 
-use janua_tests::visitor::FORM_TOKEN;
 use axum::Router;
 use axum::routing::get;
 use janua::api::{Method, json};
 use janua::{Guard, Session, SessionError, TestUser};
 use janua_tests::Response;
+use janua_tests::visitor::FORM_TOKEN;
 
 use super::CLIENT;
 use super::product::{FORM, JSON, Product, outcome, send, text};
@@ -20,7 +20,9 @@ async fn enter_application(product: &Product, user: &TestUser, name: &str) -> (S
     let cookie = product.cookie("default", &user.email, &user.password).await;
     let cookies = format!("{cookie}; janua-form=f");
     let path = format!("/id/ui/continue?redirect_uri={origin}/auth/callback");
-    let page = product.post(&path, &[FORM, ("cookie", &cookies)], &format!("formToken={FORM_TOKEN}")).await;
+    let page = product
+        .post(&path, &[FORM, ("cookie", &cookies)], &format!("formToken={FORM_TOKEN}"))
+        .await;
     let code = json!({ "code": page.header("refresh").split_once("code=").unwrap().1 });
     let login = product.post("/id/auth/oauth/exchange", &[JSON], &code.to_string()).await;
     (text(&client["id"]), login.text_of("session.accessToken"))

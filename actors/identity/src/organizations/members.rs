@@ -7,7 +7,9 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::frame::permission::{Permission, Permissions};
-use janua_state::identity::organizations::{AddMember, DirectoryStatus, ListFilter, Member, RemoveMember, SetRole};
+use janua_state::identity::organizations::{
+    AddMember, DirectoryStatus, ListFilter, Member, RemoveMember, SetRole,
+};
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::users::User;
 

@@ -85,8 +85,9 @@ pub(super) async fn check_dependents(
     let ended_url = urls.own.url.clone().filter(|_| address.url != urls.own.url);
     let records = tenant.read().await?;
     if is_forced {
-        return Ok(changes_party
-            && !tenant.view(&records).first::<CredentialOwner>((), 1)?.is_empty());
+        return Ok(
+            changes_party && !tenant.view(&records).first::<CredentialOwner>((), 1)?.is_empty()
+        );
     }
     let owner = tenant.clone();
     let count = move || {

@@ -63,14 +63,17 @@ impl Users<'_> {
             let links = identities.extract_if(.., |it| it.account.connection().is_some()).count();
             let view = self.tenant.view(&records);
             // A passkey that a reset has kept may be a stranger's. Elsewhere it would sign in alone.
-            let stored = view.list::<Passkey>(id)?;
+            let mut stored = view.list::<Passkey>(id)?;
+            let is_paused = |it: &mut Passkey| it.needs_first_factor || user.needs_kept_factor;
+            let paused = stored.extract_if(.., is_paused).count();
             let count = stored.len();
-            let usable =
-                stored.into_iter().filter(|it| !it.needs_first_factor && !user.needs_kept_factor);
-            let passkeys =
-                Vec::from_iter(usable.filter_map(|it| ForeignPasskey::of_record(it, rp_id)));
-            let loses_factor = passkeys.len() < count;
+            let passkeys = stored.into_iter().filter_map(|it| ForeignPasskey::of_record(it, rp_id));
+            let passkeys = Vec::from_iter(passkeys);
+            let loses_factor = passkeys.len() < count
+                || (paused > 0 && view.login_policy()?.requires_mfa(&view, &user)?);
             let mut omissions = Omissions::default();
+            omissions.add("paused passkeys", paused);
+            omissions.add("paused links", identities.extract_if(.., |it| it.is_paused).count());
             omissions.add("links to connections", links);
             for (name, is_omitted) in [
                 ("sets of backup codes", !factors.backup_codes.is_empty()),

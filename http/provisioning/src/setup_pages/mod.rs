@@ -186,7 +186,12 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
             };
             let form = values(&token, &setup);
             let Raw(mut response) = render(&page, StatusCode::OK, &setup, &form, view).await?;
-            Cookie::Setup(page.owner.id()).set(&call.app, &mut response, token.expose(), COOKIE_TTL);
+            Cookie::Setup(page.owner.id()).set(
+                &call.app,
+                &mut response,
+                token.expose(),
+                COOKIE_TTL,
+            );
             Ok(Raw(response))
         }
         None => ended(&page),
@@ -238,7 +243,12 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     };
     match acted {
         Ok(mut response) => {
-            Cookie::Setup(page.owner.id()).set(&call.app, &mut response, token.expose(), COOKIE_TTL);
+            Cookie::Setup(page.owner.id()).set(
+                &call.app,
+                &mut response,
+                token.expose(),
+                COOKIE_TTL,
+            );
             Ok(Raw(response))
         }
         Err(error) => {

@@ -117,7 +117,12 @@ async fn call_every_endpoint(meter: &mut Meter, mut owner: Owner) {
                 // The owner keeps the password, and the form belongs to the present browser.
                 for (field, value) in [
                     ("newPassword", owner.user.password.as_str()),
-                    ("formToken", &janua_pages::form::token(owner.browser.cookie("janua-form").unwrap_or_default())),
+                    (
+                        "formToken",
+                        &janua_pages::form::token(
+                            owner.browser.cookie("janua-form").unwrap_or_default(),
+                        ),
+                    ),
                 ] {
                     if let Some(known) = body.get_mut(field) {
                         *known = value.into();
