@@ -1,5 +1,6 @@
 //! The thief of a password, and the things that he prepares before its owner reacts.
 
+use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::{Authenticator, Response, Session, User};
 use reqwest::Method;
@@ -167,7 +168,7 @@ async fn a_page_prints_no_cookie_and_a_neighbour_accepts_none_of_its_values() {
     let operator = scene.node.keys().unwrap().operator_token();
     let request = scene.api.request(Method::POST, "/admin/tenants").bearer_auth(operator);
     let tenant = json!({ "id": "neighbour", "name": "Neighbour" });
-    janua_tests::node::answer(request.json(&tenant)).await.expect_ok(201);
+    answer(request.json(&tenant)).await.expect_ok(201);
     let mut browser = scene.open("/ui/sign-up?tenant=neighbour").await;
     let read_by_styles = browser.form_token().to_owned();
     assert!(!browser.page.text.contains(browser.cookie("janua-form-neighbour").unwrap()));
