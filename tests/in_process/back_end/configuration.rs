@@ -145,7 +145,7 @@ async fn only_its_source_changes_what_a_document_has_applied() {
     }
     assert!(product.changes("", document()).await.is_empty());
     assert!(product.changes("allowDelete=true", json!({ "source": "other" })).await.is_empty());
-    product.changes("allowDelete=true", json!({ "source": "git" })).await;
+    product.changes("allowDelete=true", json!({ "source": "git", "revision": 2 })).await;
     let rest = json!({ "tenant": "default", "settings": { "registration": "invite" } });
     assert_eq!(product.get("/tenant/configuration").await, rest);
     assert_eq!(product.get("/tenant").await["settings"]["oauth"], json!({}));
