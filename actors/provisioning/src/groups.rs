@@ -103,8 +103,20 @@ impl<'a> Groups<'a> {
     }
 
     /// Deletes a group with its memberships.
+    ///
+    /// Invariant: a group that demands a second factor stays. A new one with its name would pass the guards of
+    /// applications, without the rule. A configuration document may delete both, so `apply` does not check this.
     pub async fn delete(self, context: &Context, id: GroupId) -> Result<(), RequestError> {
-        self.retry(id, || self.tenant.propose(context, DeleteGroup { id })).await?;
+        let attempt = || {
+            self.tenant.propose_with(context, async {
+                let records = self.tenant.read().await?;
+                if self.tenant.view(&records).groups_with_mfa()?.contains(&id) {
+                    return Err(Rejection::MfaGroupInUse.into());
+                }
+                PreparedCommand::new(&DeleteGroup { id })
+            })
+        };
+        self.retry(id, attempt).await?;
         complete(self.tenant, Scope::Tenant, id).await
     }
 

@@ -28,7 +28,7 @@ pub fn capability() -> Capability {
             .errors(&[Code::LoginMethodDisabled])
             .tenant_from_body()
             .errors(NEW_PASSWORD)
-            .errors(&[Code::TokenUsed, Code::AccountSuspended]),
+            .errors(&[Code::TokenUsed, Code::AccountSuspended, Code::SsoRequired]),
     ])
 }
 

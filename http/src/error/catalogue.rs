@@ -154,7 +154,7 @@ catalogue! {
         "This username is taken; choose another one")
         .form(Some("username"));
     /// The email address has an account, whose owner must link the provider.
-    AccountLinkRequired(AccountLinkRequired) = row(S::CONFLICT, "account_link_required",
+    AccountLinkRequired(AccountLinkRequired, LinkPaused) = row(S::CONFLICT, "account_link_required",
         "An account with this email address already exists; sign in to it and link the provider there");
     /// No usable token of the provider is stored. The user must link the provider again.
     ReauthorizationRequired(ReauthorizationRequired) = row(S::CONFLICT, "reauthorization_required",
@@ -238,7 +238,7 @@ catalogue! {
     RecoveryKeyConflict(RecoveryKeyConflict) = row(S::CONFLICT, "recovery_key_conflict",
         "Backups are encrypted to another recovery key, or no key is set yet");
     /// The provider's account, or another one of that provider, is linked already.
-    IdentityAlreadyLinked(IdentityAlreadyLinked) = row(S::CONFLICT, "identity_already_linked",
+    IdentityAlreadyLinked(IdentityAlreadyLinked, AccountOfColleague) = row(S::CONFLICT, "identity_already_linked",
         "An account of this provider is linked already; unlink it there first");
     /// The login method is the last one of the user.
     LastLoginMethod(LastLoginMethod) = row(S::CONFLICT, "last_login_method",
@@ -324,6 +324,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::StaleRevision { given, applied } => {
             let reason = format!("The source has applied revision {applied}");
+            let given = if *given == 0 { "none".into() } else { given.to_string() };
             return Some(format!("{reason}, and this document has {given}; raise it").into());
         }
         Rejection::FeatureNotEnabled(any_of) => {
@@ -339,6 +340,12 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::PasskeyPaused => {
             "This passkey is paused since a reset; sign in with another method, and use the passkey once as a second factor or for a step-up"
+        }
+        Rejection::LinkPaused => {
+            "This link is paused since a reset of the password; sign in with the password, and link the account again"
+        }
+        Rejection::AccountOfColleague => {
+            "This work account has another email address; if it is yours, change your address to it first"
         }
         Rejection::OrganizationDomainInUse => {
             "Members or ssoRequired still use this domain; move the members to another verified domain first, or set force"

@@ -134,6 +134,18 @@ async fn the_directory_leads_a_login_neither_to_a_guest_nor_by_a_short_id_to_a_c
 }
 
 #[tokio::test]
+async fn with_a_second_connection_no_subject_leads_to_an_employee_of_the_directory() {
+    let node = start_node().await;
+    let acme = Company::create(&node, "acme").await;
+    let ada = Person { id: "christopher.miller".into(), ..Person::new("Ada", "ada@acme.example") };
+    let id = acme.entra().assign(&ada).await;
+    let second = json!({ "type": "oidc", "enabled": false });
+    acme.customer.send(Method::POST, "/connections", second).await.expect_ok(201);
+    let other = acme.try_sign_in(&ada.at("chris@acme.example")).await.expect_ok(200);
+    assert_ne!(other.text_of("user.id"), id);
+}
+
+#[tokio::test]
 async fn a_directory_creates_a_member_whose_user_name_is_her_address() {
     let node = start_node().await;
     let acme = Company::create(&node, "acme").await;

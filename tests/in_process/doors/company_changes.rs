@@ -90,6 +90,20 @@ async fn the_last_domain_under_required_single_sign_on_needs_force() {
 }
 
 #[tokio::test]
+async fn a_domain_that_may_keep_a_removed_member_out_needs_force() {
+    let scene = Scene::start().await;
+    let acme = scene.organization("acme", true).await;
+    let further = json!({ "domain": "apex.example", "verified": true });
+    scene.manage(Method::POST, &format!("{acme}/domains"), further).await;
+    let leaver = scene.add_member(&acme, "leaver@acme.example").await;
+    scene.manage(Method::DELETE, &format!("{acme}/members/{leaver}"), Value::Null).await;
+    let old = format!("{acme}/domains/acme.example");
+    let refused = scene.try_manage(Method::DELETE, &old, Value::Null).await;
+    assert!(refused.expect_error(409, "domain_in_use").fields_at_fault().contains("ssoRequired"));
+    scene.manage(Method::DELETE, &format!("{old}?force=true"), Value::Null).await;
+}
+
+#[tokio::test]
 async fn a_transfer_says_that_it_ends_the_scim_token_and_the_settings_show_it_until_a_new_one() {
     let scene = Scene::start().await;
     let acme = scene.organization("acme", false).await;
@@ -116,6 +130,18 @@ async fn a_transfer_says_that_it_ends_the_scim_token_and_the_settings_show_it_un
     issue("heir@example.com").await;
     tab.go_to(SETTINGS).await;
     assert!(!tab.page.text.contains("Directory sync has stopped"));
+}
+
+#[tokio::test]
+async fn a_document_deletes_no_group_whose_rule_stays() {
+    let scene = Scene::start().await;
+    let path = "/tenant/configuration?allowDelete=true";
+    scene.manage(Method::PUT, path, json!({ "groups": { "staff": {} } })).await;
+    let groups = scene.manage(Method::GET, "/groups", Value::Null).await;
+    let id = &groups.data()["groups"][0]["id"];
+    scene.configure(json!({ "login": { "mfaGroupIds": [id] } })).await;
+    scene.try_manage(Method::PUT, path, json!({})).await.expect_error(409, "managed_resource");
+    scene.manage(Method::PUT, path, json!({ "settings": { "login": { "mfaGroups": [] } } })).await;
 }
 
 #[tokio::test]

@@ -257,6 +257,18 @@ async fn an_embedding_application_receives_a_deactivation_and_its_end() {
 }
 
 #[tokio::test]
+async fn a_new_address_at_the_provider_undoes_no_removal() {
+    let acme = Company::start().await;
+    acme.remove(&acme.join(ANN).await).await;
+    acme.join("bob@acme.example").await;
+    for (name, status) in [("ann", 403), ("bob", 200)] {
+        let mut moved = claims(&format!("{name}@acme.example"));
+        moved["email"] = format!("new.{name}@acme.example").into();
+        acme.scene.log_in_at(&acme.connection, &moved).await.expect_http(status);
+    }
+}
+
+#[tokio::test]
 async fn a_removed_employee_cannot_move_her_account_out_of_required_single_sign_on() {
     let acme = Company::start().await;
     let scene = &acme.scene;

@@ -21,12 +21,16 @@ impl Scene {
         User { api, id, email: ANN.into(), password: PASSWORD.into(), session }
     }
 
-    /// Resets Ann's password, and signs in with the new one.
-    async fn reset_password(&self) -> Session {
+    async fn try_reset_password(&self) -> Response {
         self.api.post("/auth/password/forgot", json!({ "email": ANN })).await.expect_ok(200);
         let token = self.last_mail(ANN).await.unwrap().token();
         let reset = json!({ "token": token, "newPassword": NEW_PASSWORD });
-        self.api.post("/auth/password/reset", reset).await.expect_ok(200);
+        self.api.post("/auth/password/reset", reset).await
+    }
+
+    /// Resets Ann's password, and signs in with the new one.
+    async fn reset_password(&self) -> Session {
+        self.try_reset_password().await.expect_ok(200);
         Session::of(&self.api, self.api.login(ANN, NEW_PASSWORD).await.expect_ok(200).data())
     }
 
@@ -88,6 +92,41 @@ async fn after_a_password_reset_a_linked_account_signs_in_only_as_the_mailbox_or
     assert_eq!(scene.log_in_at(PROVIDER, &claims(ANN)).await.text_of("user.id"), ann.id);
     scene.reset_password().await;
     assert_eq!(scene.log_in_at(PROVIDER, &claims(ANN)).await.text_of("user.id"), ann.id);
+}
+
+#[tokio::test]
+async fn a_colleague_with_the_password_takes_no_account_through_the_connection() {
+    let scene = Scene::start().await;
+    let ann = scene.create_ann().await;
+    let acme = scene.organization("acme", false).await;
+    let connection = scene.connect(&acme, true).await;
+    let member = json!({ "userId": ann.id, "role": "admin" });
+    scene.manage(Method::POST, &format!("{acme}/members"), member).await;
+    let colleague = claims("mallory@acme.example");
+    let refused = scene.issuer.try_link(&ann.session, &connection, &colleague).await;
+    refused.expect_error(409, "identity_already_linked");
+
+    // The provider has not verified this address, so it cannot move the account.
+    let mut unverified = colleague.clone();
+    unverified["email_verified"] = false.into();
+    scene.issuer.link(&ann.session, &connection, &unverified).await;
+    scene.reset_password().await;
+    scene.log_in_at(&connection, &colleague).await.expect_error(409, "account_link_required");
+    assert_eq!(scene.log_in_at(&connection, &claims(ANN)).await.text_of("user.id"), ann.id);
+    scene.reset_password().await;
+    assert_eq!(scene.log_in_at(&connection, &claims(ANN)).await.text_of("user.id"), ann.id);
+}
+
+#[tokio::test]
+async fn under_required_single_sign_on_no_reset_pauses_the_passkey_of_an_owner() {
+    let scene = Scene::start().await;
+    let ann = scene.create_ann().await;
+    let (mut passkey, _) = ann.session.register_passkey().await;
+    let acme = scene.organization("acme", true).await;
+    let owner = json!({ "userId": ann.id, "role": "owner" });
+    scene.manage(Method::POST, &format!("{acme}/members"), owner).await;
+    scene.try_reset_password().await.expect_error(403, "sso_required");
+    scene.log_in_with(&mut passkey).await.expect_ok(200);
 }
 
 #[tokio::test]

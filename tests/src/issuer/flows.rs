@@ -7,7 +7,7 @@ use super::Issuer;
 use crate::browser::{location, parameter};
 use crate::node::Api;
 use crate::visitor::Visitor;
-use crate::{Browser, Session};
+use crate::{Browser, Response, Session};
 
 /// The page to which these flows return. The tenant must list it in `redirectUrls`.
 pub const PAGE: &str = "https://app.example.com/auth/callback";
@@ -29,12 +29,17 @@ impl Issuer {
 
     /// Links an account to the user of a session.
     pub async fn link(&self, session: &Session, provider: &str, claims: &Value) {
+        self.try_link(session, provider, claims).await.expect_ok(200);
+    }
+
+    /// Returns the answer to the callback of such a link.
+    pub async fn try_link(&self, session: &Session, provider: &str, claims: &Value) -> Response {
         let started = session
             .post(&format!("/auth/oauth/{provider}/link"), json!({ "redirectUri": PAGE }))
             .await;
         let url = started.expect_ok(200).text_of("authorizationUrl").parse().expect("a URL");
         let (path, body) = self.callback_of(&url, provider, claims);
-        session.post(&path, body).await.expect_ok(200);
+        session.post(&path, body).await
     }
 
     /// Signs in with the first provider of the hosted page that a visitor has opened.

@@ -169,7 +169,8 @@ impl<'a> Domains<'a> {
         RoleMappings::of(self.tenant).complete_remapping(context).await
     }
 
-    /// Rejects a verified domain in which members have their addresses, or which is the last one under `ssoRequired`.
+    /// Rejects a verified domain in which members have their addresses, or which `ssoRequired` needs: the last one,
+    /// or any that may keep a removed member out.
     ///
     /// Decision: this check runs only before the proposal, because it reads every member.
     async fn require_unused(self, id: OrganizationId, name: String) -> Result<(), RequestError> {
@@ -183,13 +184,16 @@ impl<'a> Domains<'a> {
                 return Ok(());
             }
             let members = count_members(&view, id, &name)?;
-            let ends_rule = verified.len() == 1
-                && view.get::<Organization>(id)?.is_some_and(|it| it.settings.sso_required);
+            let ends_rule =
+                view.get::<Organization>(id)?.is_some_and(|it| it.settings.sso_required)
+                    && (verified.len() == 1 || view.count_removed_addresses(id)? > 0);
             if members == 0 && !ends_rule {
                 return Ok(());
             }
             let mut details = vec![Detail::new("members", members.to_string())];
-            details.extend(ends_rule.then(|| Detail::new("ssoRequired", "has no other domain")));
+            details.extend(
+                ends_rule.then(|| Detail::new("ssoRequired", "would no longer bind its addresses")),
+            );
             Err(RequestError::Rejected(Rejection::OrganizationDomainInUse, details))
         };
         self.tenant.scan(self.tenant.payer(Some(id)), check).await

@@ -190,6 +190,7 @@ impl<'r> Planner<'r> {
         let digest = Sha256::new_with_prefix(header.to_string());
         let stored_revision =
             plan.view().get::<SourceRevision>(command.source.as_str())?.map(|stored| stored.0);
+        let deleted_mfa_groups = plan.view().deleted_mfa_groups()?;
         let mut planner =
             Self { plan, options, keys, command, applied: Applied::default(), digest };
         // Deletions come first: they release names and limits, and later references to them fail.
@@ -210,6 +211,9 @@ impl<'r> Planner<'r> {
         planner.save_settings(document.section(&settings::OUTLINE)).await?;
         for inventory in &inventories[early..] {
             planner.save_section(inventory, document.section(&inventory.section.outline)).await?;
+        }
+        if !planner.plan.view().deleted_mfa_groups()?.is_subset(&deleted_mfa_groups) {
+            return Err(Rejection::MfaGroupInUse.into());
         }
         // A higher revision without changes is stored too.
         if planner.command.steps.is_empty() && planner.command.revision > stored_revision {

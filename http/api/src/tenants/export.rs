@@ -263,7 +263,7 @@ pub struct ExportUsersRequest {
     #[garde(length(max = 64))]
     #[schema(max_length = 64, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     cursor: Option<String>,
-    /// True if users stay active although their passkeys stay behind, because they have not signed in since a reset.
+    /// True if users stay active although their passkeys stay behind, because a reset has paused them.
     #[serde(default)]
     #[garde(skip)]
     allow_lost_factors: bool,

@@ -298,11 +298,12 @@ function joinDialog() {
     <${Dialog} title=${t('Add node')} description=${t('The cluster keeps serving while a node joins.')}>
       <ol class="numbered">
         <li class="ways">
-          <p>${t('Print the setup command on a running node. It contains secrets.')}</p>
+          <p>${t('Print the invitation on a running node. It contains secrets.')}</p>
           <${CodeBlock} code="janua cluster invite" />
         </li>
         <li class="ways">
-          <p>${t('Start the new node, after you have run that command on its machine.')}</p>
+          <p>${t('On the new machine, paste the invitation when asked, and start the node.')}</p>
+          <${CodeBlock} code="sudo janua init --join" />
           <${CodeBlock} code="sudo janua serve" />
         </li>
       </ol>

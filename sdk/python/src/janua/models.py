@@ -815,7 +815,7 @@ class ExportedUsers(Model):
     next_cursor: str | None = Field(None, alias="nextCursor")
     """Value of `cursor` for the next page, if there may be one."""
     omitted: dict[str, int] | None = None
-    """The numbers of things that the lines of this page lack. Without `organizations`, it counts only pictures."""
+    """The numbers of things that the lines of this page lack."""
     resources: list[dict[str, Any]] | None = None
     """Permissions, roles and organizations. Each is a line for `POST /tenant/import`."""
     users: list[dict[str, Any]]
@@ -977,7 +977,7 @@ class ImportError(Model):
     code: str
     """
     Error code, as in the error responses of the API, or `differs` for a line that needs `overwrite`,
-    `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
+    `account_reset`, `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
     """
     line: int
     """Line number, starting at 1."""
@@ -1510,6 +1510,8 @@ class Passkey(Model):
     """Time of the last use; `null` if the passkey was never used."""
     name: str
     """Display name that the owner has chosen. By default, the passkey's provider if it is known, else `Passkey`."""
+    paused: bool
+    """True if the passkey does not sign in alone since a reset. One use as a second factor or for a step-up ends this."""
     transports: list[str]
     """Transports that reach the authenticator."""
 
@@ -3203,7 +3205,7 @@ class ImportedUser(Model):
     email: str | None = Field(...)
     """Present email address of the user."""
     former_id: str = Field(..., alias="formerId")
-    """Id in the former system."""
+    """Id in the former system. For a user who has kept an id of Janua, or had none, it is the id in Janua."""
     organizations: list[ImportedUserOrganization]
     """The organizations of which the user is a member."""
     username: str | None = Field(...)

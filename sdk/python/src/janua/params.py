@@ -842,6 +842,8 @@ class DiscoverRequest(TypedDict):
 class DomainLine(TypedDict):
     """A domain of an imported organization."""
 
+    auto_join: NotRequired[bool | None]
+    """True if each user with a verified email address in the domain may join. It needs `verified`."""
     domain: str
     """The part of email addresses after the `@`."""
     verified: NotRequired[bool | None]
@@ -2142,7 +2144,7 @@ class UpdateWebhookRequest(TypedDict):
     """Changes of a webhook: absent fields stay unchanged."""
 
     active: NotRequired[bool | None]
-    """True if the webhook receives events. An activated webhook continues with the next event."""
+    """True if the webhook receives events. An activated webhook continues where it has stopped."""
     description: NotRequired[str | None]
     """A note for people; `null` removes it."""
     events: NotRequired[
@@ -2967,8 +2969,8 @@ class ImportQuery(TypedDict):
     """Returns the result of the import, and writes nothing."""
     overwrite: NotRequired[bool]
     """
-    Lets each line replace what it states of an existing user, organization, role or permission. An account that has
-    signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+    Lets each line replace what it states of an existing user, organization, role or permission. An account is
+    reset before its email address or credentials change. Without it, such a line is reported as `differs`.
     With it, a line that fails suspends its account.
     """
     report: NotRequired[bool]
@@ -3182,7 +3184,10 @@ class ConfigureRequest(TypedDict):
     """Changes to a tenant."""
 
     force: NotRequired[bool | None]
-    """True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working."""
+    """
+    True to change `publicUrl`, `issuerPath` or `webauthn.rpId` even if passkeys, connections or SAML clients stop
+    working. With another `rpId`, all passkeys are removed, and their users receive an email.
+    """
     issuer_path: NotRequired[str | None]
     """
     `/realms/NAME` or `/auth/realms/NAME`, which replaces `/tenants/ID` in the OpenID issuer; `null` removes it.
@@ -3426,6 +3431,8 @@ class OrganizationLine(TypedDict):
     """Custom data, which members can read. It replaces the previous object. Only a server changes it."""
     name: str
     """Display name of the organization."""
+    omitted_removals: NotRequired[int | None]
+    """Number of removed members whose addresses an export of Janua lacks. Above 0, it turns `autoJoin` off."""
     plan: NotRequired[str | None]
     """Name of the subscription plan. It is ignored unless a server sends it."""
     role_mapping: NotRequired[RoleMappingLine | None]

@@ -2158,7 +2158,8 @@ export type ConfigurationPlan = {
  */
 export type ConfigureRequest = {
     /**
-     * True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working.
+     * True to change `publicUrl`, `issuerPath` or `webauthn.rpId` even if passkeys, connections or SAML clients stop
+     * working. With another `rpId`, all passkeys are removed, and their users receive an email.
      */
     force?: boolean | null;
     /**
@@ -4841,6 +4842,10 @@ export type Domain = {
  */
 export type DomainLine = {
     /**
+     * True if each user with a verified email address in the domain may join. It needs `verified`.
+     */
+    autoJoin?: boolean | null;
+    /**
      * The part of email addresses after the `@`.
      */
     domain: string;
@@ -5308,7 +5313,7 @@ export type ExportedUsers = {
      */
     nextCursor?: string;
     /**
-     * The numbers of things that the lines of this page lack. Without `organizations`, it counts only pictures.
+     * The numbers of things that the lines of this page lack.
      */
     omitted?: {
         [key: string]: number;
@@ -5790,7 +5795,7 @@ export type ImpersonationRequest = {
 export type ImportError = {
     /**
      * Error code, as in the error responses of the API, or `differs` for a line that needs `overwrite`,
-     * `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
+     * `account_reset`, `membership_lost`, `second_factor_lost`, `sso_lost` or `still_suspended`.
      */
     code: string;
     /**
@@ -6049,7 +6054,7 @@ export type ImportedUser = {
      */
     email: string | null;
     /**
-     * Id in the former system.
+     * Id in the former system. For a user who has kept an id of Janua, or had none, it is the id in Janua.
      */
     formerId: string;
     /**
@@ -7833,6 +7838,10 @@ export type OrganizationLine = {
      */
     name: string;
     /**
+     * Number of removed members whose addresses an export of Janua lacks. Above 0, it turns `autoJoin` off.
+     */
+    omittedRemovals?: number | null;
+    /**
      * Name of the subscription plan. It is ignored unless a server sends it.
      */
     plan?: string | null;
@@ -8193,6 +8202,10 @@ export type Passkey = {
      * Display name that the owner has chosen. By default, the passkey's provider if it is known, else `Passkey`.
      */
     name: string;
+    /**
+     * True if the passkey does not sign in alone since a reset. One use as a second factor or for a step-up ends this.
+     */
+    paused: boolean;
     /**
      * Transports that reach the authenticator.
      */
@@ -12107,7 +12120,7 @@ export type UpdateUserRequest = {
  */
 export type UpdateWebhookRequest = {
     /**
-     * True if the webhook receives events. An activated webhook continues with the next event.
+     * True if the webhook receives events. An activated webhook continues where it has stopped.
      */
     active?: boolean | null;
     /**
@@ -12722,7 +12735,8 @@ export type Webhooks = PageInfo & {
  */
 export type ConfigureRequestWritable = {
     /**
-     * True to change `publicUrl` or `issuerPath` even if passkeys, connections or SAML clients stop working.
+     * True to change `publicUrl`, `issuerPath` or `webauthn.rpId` even if passkeys, connections or SAML clients stop
+     * working. With another `rpId`, all passkeys are removed, and their users receive an email.
      */
     force?: boolean | null;
     /**
@@ -17837,7 +17851,12 @@ export type DeleteOrganizationsOrgIdDomainsDomainData = {
         orgId: string;
         domain: string;
     };
-    query?: never;
+    query?: {
+        /**
+         * Removes the domain although members or `ssoRequired` use it. These members become guests.
+         */
+        force?: boolean;
+    };
     url: '/organizations/{orgId}/domains/{domain}';
 };
 
@@ -19923,8 +19942,8 @@ export type PostTenantImportData = {
          */
         dryRun?: boolean;
         /**
-         * Lets each line replace what it states of an existing user, organization, role or permission. An account that has
-         * signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+         * Lets each line replace what it states of an existing user, organization, role or permission. An account is
+         * reset before its email address or credentials change. Without it, such a line is reported as `differs`.
          * With it, a line that fails suspends its account.
          */
         overwrite?: boolean;
@@ -20689,8 +20708,8 @@ export type PostUsersImportData = {
          */
         dryRun?: boolean;
         /**
-         * Lets each line replace what it states of an existing user, organization, role or permission. An account that has
-         * signed in is reset before its email address or credentials change. Without it, such a line is reported as `differs`.
+         * Lets each line replace what it states of an existing user, organization, role or permission. An account is
+         * reset before its email address or credentials change. Without it, such a line is reported as `differs`.
          * With it, a line that fails suspends its account.
          */
         overwrite?: boolean;

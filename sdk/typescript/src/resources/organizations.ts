@@ -304,7 +304,7 @@ export class Invites extends Resource {
    *
    * `POST /organizations/{orgId}/invites/{inviteId}/resend` needs the permission `invites:write` in the organization.
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-   * `organization_not_found`, `resource_not_found` or a common code.
+   * `organization_not_found`, `resource_not_found`, `mail_not_configured` or a common code.
    */
   resend(orgId: string, inviteId: string, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/invites/{inviteId}/resend', { path: [orgId, inviteId] }, options);
@@ -474,7 +474,7 @@ export class Domains extends Resource {
    *
    * `DELETE /organizations/{orgId}/domains/{domain}` needs the permission `settings:write` in the organization.
    * @throws JanuaError with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-   * `organization_not_found`, `resource_not_found` or a common code.
+   * `organization_not_found`, `resource_not_found`, `domain_in_use` or a common code.
    */
   remove(orgId: string, domain: string, { force, ...options }: CallOptions & { force?: boolean } = {}) {
     const query = { force };

@@ -113,10 +113,6 @@ impl Command for DeleteGroup {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let version = find(context, self.id)?.version;
-        // A new group with the same name would pass the guards of applications, without the rule.
-        if context.version()? >= 4 && context.view().groups_with_mfa()?.contains(&self.id) {
-            return Err(Rejection::MfaGroupInUse.into());
-        }
         groups::delete(context, Scope::Tenant, self.id, version)
     }
 }

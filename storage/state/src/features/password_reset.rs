@@ -271,6 +271,12 @@ impl Command for Complete {
         if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }
+        // The password could not sign in, and the reset would pause the passkey with which an owner repairs a connection.
+        if context.version()? >= 4
+            && context.view().organization_requiring_sso(user.profile.email())?.is_some()
+        {
+            return Err(Rejection::SsoRequired.into());
+        }
         token.consume(context, self.token)?;
         context.record(PendingEvent::new(RESET, reset.user));
         let is_first_proof = reset.email.is_some() && !user.is_verified();

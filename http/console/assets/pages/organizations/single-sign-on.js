@@ -345,7 +345,7 @@ function domainActions(orgId, { domain, verified, autoJoin }) {
 function forceRemoval(orgId, domain, details) {
   const number = details.find(({ field }) => field === 'members')?.message ?? '0';
   const members = t('Members who still have an address at {name}: {number}.', { name: domain, number });
-  const rule = t('The organization requires single sign-on, and has no other verified domain.');
+  const rule = t('The organization requires single sign-on. Its removed members could sign in again.');
   return action({
     operation: 'DELETE /organizations/{orgId}/domains/{domain}',
     path: { orgId, domain },

@@ -328,7 +328,7 @@ class AsyncInvites(AsyncResource):
         `POST /organizations/{orgId}/invites/{inviteId}/resend` needs the permission `invites:write` in the
         organization.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found`, `resource_not_found` or a common code.
+        `organization_not_found`, `resource_not_found`, `mail_not_configured` or a common code.
         """
         return await self._call(
             models.SentInvitation,

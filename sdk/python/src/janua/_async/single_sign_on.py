@@ -149,7 +149,7 @@ class AsyncDomains(AsyncResource):
 
         `DELETE /organizations/{orgId}/domains/{domain}` needs the permission `settings:write` in the organization.
         Raises `APIError` with `insufficient_permissions`, `ip_not_allowed`, `mfa_required`, `sso_required`,
-        `organization_not_found`, `resource_not_found` or a common code.
+        `organization_not_found`, `resource_not_found`, `domain_in_use` or a common code.
         """
         path = f"/organizations/{segment(organization_id)}/domains/{segment(domain)}"
         await self._run("DELETE", path, query={"force": force})

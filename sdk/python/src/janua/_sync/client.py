@@ -151,8 +151,7 @@ class JanuaClient:
         """Returns a client that acts as a user.
 
         It refreshes the session when the access token has expired, and then calls `on_refresh` with the new tokens.
-        The requests still contain the API key. A secret key allows methods for servers, such as `users.list`, no matter
-        who the user is.
+        The requests have only the rights of the user, and none of this client's secret key.
 
         Raises `ValueError` for the `None` of an unfinished login.
         """

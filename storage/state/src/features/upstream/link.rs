@@ -11,7 +11,7 @@ use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::one_time_token::{CODE_TTL_MS, OneTimeToken, TokenPayload};
 use crate::frame::subject_index::Subject;
-use crate::identity::linked_accounts::{Identity, IdentityOwner, ProviderTokens};
+use crate::identity::linked_accounts::{Identity, IdentityOwner, ProviderTokens, answers_for};
 use crate::identity::login_policy::LoginMethod;
 use crate::identity::users::{Profile, Status, User};
 use crate::identity::{groups, organizations, proofs, single_sign_on};
@@ -112,7 +112,17 @@ fn link(
     user.require_local()?;
     context.require_recent_factor()?;
     if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
-        connection.require_linkable(&context.view(), user.profile.id)?;
+        let view = context.view();
+        connection.require_linkable(&view, user.profile.id)?;
+        // The next login would move the account to that address, without an undo link. A colleague could take it so.
+        if context.version()? >= 4
+            && account.email_verified
+            && !answers_for(&account, &user.profile)
+            && view.manages(connection.organization, user.profile.email())?
+            && !view.is_provisioned(connection.organization, user.profile.id)?
+        {
+            return Err(Rejection::AccountOfColleague.into());
+        }
     }
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());

@@ -249,7 +249,7 @@ fn require_unpaused(
         && let Some(identity) = context.get::<Identity>((user.profile.id, &account.provider))?
         && identity.is_paused
     {
-        return Err(Rejection::AccountLinkRequired.into());
+        return Err(Rejection::LinkPaused.into());
     }
     Ok(())
 }

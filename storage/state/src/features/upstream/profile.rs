@@ -31,6 +31,10 @@ impl Connection {
         if !view.manages(self.organization, profile.email())? {
             return Ok(user);
         }
+        // A removal belongs to the address, so a new one would undo it.
+        if context.version()? >= 4 && view.has_removed(self.organization, profile.email())? {
+            return Ok(user);
+        }
         let is_provisioned = view.is_provisioned(self.organization, profile.id)?;
         let last = view.get::<Identity>((profile.id, &account.provider))?;
         let last = last.as_ref().map_or(account, |identity| &identity.account);

@@ -302,6 +302,10 @@ pub enum Rejection {
     PasskeyPaused,
     /// Members or `ssoRequired` use the domain that an organization would remove.
     OrganizationDomainInUse,
+    /// The account at the connection has another email address of the user's organization.
+    AccountOfColleague,
+    /// The account at the provider does not sign in, because its user has not linked it again since a reset.
+    LinkPaused,
 }
 
 impl Rejection {

@@ -233,6 +233,17 @@ impl View<'_> {
         })
     }
 
+    /// The ids in `login.mfaGroupIds` whose groups are deleted.
+    pub fn deleted_mfa_groups(&self) -> Result<BTreeSet<GroupId>, StorageError> {
+        let mut deleted = BTreeSet::new();
+        for id in self.login_policy()?.mfa_groups() {
+            if !self.contains::<Group>((Scope::Tenant, id))? {
+                deleted.insert(id);
+            }
+        }
+        Ok(deleted)
+    }
+
     /// The reason for which `memberOf` and `defaultGroupIds` cannot name a group.
     pub fn refusal_of_members(&self, id: GroupId) -> Result<Option<String>, StorageError> {
         Ok(match self.get::<Group>((Scope::Tenant, id))? {

@@ -304,13 +304,14 @@ pub(crate) fn answers_for(account: &Account, profile: &Profile) -> bool {
     account.email_verified && account.email.as_ref().is_some_and(|email| profile.has_email(email))
 }
 
-/// Pauses the links of a user, except those to the mailbox and to the organization that manages the account.
+/// Pauses the links of a user, except those to the mailbox. The provider's tokens end, because they may be a thief's.
 pub(crate) fn pause_links(
     context: &mut ApplyContext<'_, '_>,
     profile: &Profile,
 ) -> Result<(), StorageError> {
     for identity in context.list::<Identity>(profile.id)? {
-        if !identity.depends_on_domain && !answers_for(&identity.account, profile) {
+        if !answers_for(&identity.account, profile) {
+            context.delete::<StoredTokens>((profile.id, &identity.account.provider));
             let paused = Identity { is_paused: true, ..identity };
             context.put::<Identity>((profile.id, &paused.account.provider), &paused)?;
         }

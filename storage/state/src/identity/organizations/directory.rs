@@ -35,6 +35,8 @@ impl View<'_> {
             return Ok(None);
         };
         let Some(ConnectionOwner(organization)) = self.get(connection)? else { return Ok(None) };
+        // With two providers, nothing shows which one the directory's ids belong to.
+        let has_one_provider = self.connections_of(organization)?.len() == 1;
         // A short subject, such as `jsmith` or `1042`, may be another person's in the directory.
         let is_global = login.subject.len() >= MIN_GLOBAL_ID_LENGTH;
         let candidates = [
@@ -42,7 +44,8 @@ impl View<'_> {
             (IndexedAttribute::UserName, &login.subject.to_lowercase(), is_global),
             (IndexedAttribute::UserExternalId, &login.subject, is_global),
         ];
-        for (attribute, value, is_proof) in candidates {
+        let count = if has_one_provider { candidates.len() } else { 1 };
+        for (attribute, value, is_proof) in candidates.into_iter().take(count) {
             let ids = index::ids_with(self, Scope::Organization(organization), attribute, value)?;
             if let [id] = *ids
                 && let Some(user) = self.get::<User>(UserId::from_bytes(id))?

@@ -72,7 +72,9 @@ pub fn refusal(user: Option<UserId>, method: &str, rejection: &Rejection) -> Opt
             ("email_domain_not_allowed", "registrationDomains")
         }
         Rejection::EmailNotVerified => ("email_not_verified", "requireVerifiedEmail"),
-        Rejection::AccountLinkRequired => ("account_link_required", "credentials"),
+        Rejection::AccountLinkRequired | Rejection::LinkPaused => {
+            ("account_link_required", "credentials")
+        }
         Rejection::InvalidCode => ("invalid_code", "credentials"),
         Rejection::MfaRequired => ("mfa_required", "login.mfa"),
         Rejection::SsoRequired => ("sso_required", "ssoRequired"),

@@ -20,7 +20,7 @@ pub struct Export {
     /// Also print permissions, roles, organizations and memberships
     #[arg(long)]
     organizations: bool,
-    /// Do not mark users for suspension if their passkeys are left out because they have not signed in since a reset; they can then sign in with only a password
+    /// Do not mark users for suspension if their passkeys are left out because a reset has paused them; they can then sign in with only a password
     #[arg(long)]
     allow_lost_factors: bool,
 }
@@ -66,7 +66,7 @@ pub fn run(command: &Export, target: &Target) -> Result<(), Failure> {
     let Counts { users, suspended, resources, omitted } = block_on(print_lines(command, target))?;
     if suspended > 0 {
         print_error(&format!(
-            "Users whose passkeys stay behind, because they have not signed in since a reset: {suspended}. \
+            "Users whose passkeys stay behind, because a reset has paused them: {suspended}. \
              Without an authenticator app, they arrive suspended. Release each with `janua users reactivate USER`."
         ));
     }

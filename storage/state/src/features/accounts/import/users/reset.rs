@@ -95,10 +95,10 @@ impl LoginMethods {
             })
         };
         let kinds = [
-            (passwords::REMOVED.name, self.has_password && !after.has_password),
-            (mfa::DISABLED.name, self.has_app && !keeps_app),
-            (passkeys::REMOVED.name, !self.passkeys.iter().all(keeps_passkey)),
-            (linked_accounts::UNLINKED.name, !self.identities.iter().all(keeps_identity)),
+            (passwords::REMOVED.audit_name, self.has_password && !after.has_password),
+            (mfa::DISABLED.audit_name, self.has_app && !keeps_app),
+            (passkeys::REMOVED.audit_name, !self.passkeys.iter().all(keeps_passkey)),
+            (linked_accounts::UNLINKED.audit_name, !self.identities.iter().all(keeps_identity)),
         ];
         kinds.into_iter().filter(|(_, has_ended)| *has_ended).map(|(name, _)| name.into()).collect()
     }
@@ -117,13 +117,13 @@ impl ImportedUser {
         let mut user = before.clone();
         end_access(context, &mut user)?;
         // The line may bring a login method back, so the events about the user do not show whether it has ended.
-        let events = context.events_since(&savepoint).map(|event| event.event_type.name);
+        let events = context.events_since(&savepoint).map(|event| event.event_type.audit_name);
         let mut ended =
             BTreeSet::from_iter(events.filter(|name| !name.starts_with("user.")).map(String::from));
         if user.profile.phone_number != before.profile.phone_number
             && self.profile.phone_number.is_none()
         {
-            ended.insert(users::UPDATED.name.into());
+            ended.insert(users::UPDATED.audit_name.into());
         }
 
         self.set_credentials_after_reset(context, user, losses)?;
