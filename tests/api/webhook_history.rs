@@ -105,6 +105,33 @@ async fn a_member_without_audit_read_cannot_redirect_a_replay() {
 }
 
 #[tokio::test]
+async fn a_member_without_audit_read_redirects_no_backlog() {
+    let (node, receiver) = start().await;
+    receiver.will_answer(&[500]);
+    let owner = node.register("alice").await.session;
+    let member = node.register("bob").await;
+    let acme = owner.creates_organization("Acme").await;
+    let create_role = async |name: &str| {
+        let role = json!({ "name": name, "permissions": WEBHOOKS });
+        owner.post("/roles", role).await.expect_ok(201).text_of("id")
+    };
+    node.adds_member(&acme, &member, &create_role("Integrator").await).await;
+    let body = json!({ "url": receiver.url(), "events": ["role.created"], "active": false });
+    let id = owner.post("/webhooks", body).await.text_of("id");
+    let path = format!("/webhooks/{id}");
+    create_role("Retried").await;
+    create_role("Waiting").await;
+    owner.patch(&path, json!({ "active": true })).await.expect_ok(200);
+    wait::until("the first delivery has failed", async || {
+        owner.get(&format!("{path}/deliveries")).await.text.find("retrying")
+    })
+    .await;
+    member.session.patch(&path, json!({ "url": receiver.url_of("member") })).await.expect_ok(200);
+    let role = create_role("New").await;
+    assert_eq!(receiver.call(1).await.body["data"]["object"]["id"], role);
+}
+
+#[tokio::test]
 async fn a_member_without_audit_read_obtains_no_events_that_a_disabled_webhook_has_missed() {
     let (node, receiver) = start().await;
     let owner = node.register("alice").await.session;

@@ -110,7 +110,7 @@ impl<'a> Groups<'a> {
         let attempt = || {
             self.tenant.propose_with(context, async {
                 let records = self.tenant.read().await?;
-                if self.tenant.view(&records).groups_with_mfa()?.contains(&id) {
+                if self.tenant.view(&records).login_policy()?.mfa_groups().contains(&id) {
                     return Err(Rejection::MfaGroupInUse.into());
                 }
                 PreparedCommand::new(&DeleteGroup { id })

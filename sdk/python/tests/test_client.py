@@ -136,6 +136,20 @@ def expired(expired_sessions: list[SessionTokens]) -> SessionTokens:
     return expired_sessions.pop()
 
 
+@pytest.mark.parametrize(("address", "is_admitted"), [(None, False), ("198.51.100.5", False), ("203.0.113.5", True)])
+def test_a_refresh_is_judged_by_the_address_of_the_user(janua: JanuaClient, address: str | None, is_admitted: bool) -> None:
+    ada = registered(janua)
+    id = ada.organizations.create(name="Acme").id
+    ada.organizations.switch(id)
+    janua.organizations.update(id, settings={"allowed_ip_ranges": ["203.0.113.0/24", "127.0.0.0/8"]})
+    assert ada.session
+    user = janua.with_session(ada.session.model_copy(update={"access_token": "e30.e30.e30"}))
+    user.with_options(client_address=address).users.me.get()
+    assert user.session
+    claims = json.loads(base64.urlsafe_b64decode(user.session.access_token.split(".")[1] + "=="))
+    assert ("org" in claims) == is_admitted
+
+
 def test_parallel_threads_refresh_an_expired_token_once(janua: JanuaClient, expired: SessionTokens) -> None:
     refreshed: list[SessionTokens] = []
     user = janua.with_session(expired, on_refresh=refreshed.append)

@@ -70,7 +70,7 @@ impl Inner {
         let ahead = |shard: ShardId, time: Timestamp| {
             let warning = format!(
                 "the time of shard {shard} is {time}, and that of this node {now}: `janua cluster \
-                 set-time` sets it back"
+                 set-time --yes` sets it back"
             );
             (Subject::Shard(shard), warning)
         };
@@ -84,7 +84,7 @@ impl Inner {
             let warning = format!(
                 "the date has jumped ahead by {days} days to {now}, so this node erases no events, tenants, keys or \
                  backups for {hours} h: if the date is wrong, correct the clock and restart the node; if it is right, \
-                 `janua cluster set-time` ends the wait"
+                 `janua cluster set-time --yes` ends the wait"
             );
             (Subject::Jump, warning)
         });

@@ -265,21 +265,22 @@ impl Webhook {
         context.put::<Cursor>(self.id, &cursor)
     }
 
-    /// Adapts the deliveries to a change of a webhook that was disabled. It continues where it has stopped.
+    /// Adapts the deliveries to a change. An enabled webhook continues where it has stopped.
     ///
     /// Invariant: if the principal may not read past events, enabling or redirecting the webhook skips those that
-    /// it has missed. Otherwise a member could have the events of months sent to a URL of their own.
+    /// wait. Otherwise a member could have the events of months sent to a URL of their own.
     fn resume(
         &self,
         context: &mut ApplyContext<'_, '_>,
         before: &Self,
     ) -> Result<(), StorageError> {
         let is_redirected = self.url != before.url || self.events != before.events;
-        if (self.is_active || is_redirected) && !allows_history(context)? {
+        let is_enabled = self.is_active && !before.is_active;
+        if (is_enabled || is_redirected) && !allows_history(context)? {
             delivery::give_up_all(context, self.id)?;
             return self.start(context);
         }
-        if self.is_active {
+        if is_enabled {
             // Otherwise the next failure would switch the webhook off again.
             let cursor = Cursor { failing_since: None, ..Cursor::load(&context.view(), self.id)? };
             context.put::<Cursor>(self.id, &cursor)?;
@@ -372,8 +373,8 @@ impl Command for Update {
         webhook.record(context, UPDATED);
         if context.version()? < 4 {
             v3::switch(context, &webhook, was_active)?;
-        } else if !was_active {
-            webhook.resume(context, &disabled)?;
+        } else {
+            webhook.resume(context, &Webhook { is_active: was_active, ..disabled })?;
         }
         webhook.save(context)?;
         Ok(webhook)

@@ -376,7 +376,7 @@ async fn an_employee_disowns_the_app_of_a_stranger_but_not_that_of_a_verified_ac
         node.api.post("/auth/login/mfa/disown", body).await
     };
     disown("bob").await.expect_http(404);
-    assert_eq!(disown("ada").await.expect_ok(200).data()["user"]["mfaEnabled"], false);
+    assert!(disown("ada").await.expect_ok(200).data()["session"].is_object());
     assert!(log_in(&node, "ada").await.data()["session"].is_object());
 }
 

@@ -99,7 +99,7 @@ impl ClusterBackups<'_> {
         let begun = newest.stamp();
         // The highest number of the history is no evidence, because downloads and failed backups raise it.
         if !records.history.scheduled.contains(&begun) {
-            return Ok(Some(warning(newest.as_str())));
+            return Ok(Some(warning("latest")));
         }
         if records.chain.is_none() {
             return Ok(None);

@@ -106,13 +106,19 @@ enum Member {
 
 impl Source for Keycloak {
     fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
+        let mut has_people = false;
         read_json(input, &["users", "federatedUsers"], |item| match item {
             Item::Element(record) => {
+                has_people |= record["serviceAccountClientId"].is_null();
                 let user = self.add_user(normalize(record));
                 sink(user);
                 Ok(())
             }
-            Item::Object(realm) => self.add_realm(&realm),
+            Item::Object(realm) => {
+                // A file `…-users-N.json` has no clients, and a partial export has only service accounts.
+                self.tenant.has_all_users |= has_people && realm["clients"].is_array();
+                self.add_realm(&realm)
+            }
         })
     }
 
@@ -301,8 +307,6 @@ impl Keycloak {
             self.realm.fields[name] = value.clone();
         }
         self.realm.users.has_records |= realm["users"].is_array();
-        // A file `…-users-N.json` has no clients, and nothing shows whether it is the last one.
-        self.tenant.has_all_users |= realm["users"].is_array() && realm["clients"].is_array();
         for organization in elements(&realm["organizations"]) {
             let name = text(&organization["name"]).unwrap_or_default();
             let slug = text(&organization["alias"]).unwrap_or_else(|| name.clone()).to_lowercase();

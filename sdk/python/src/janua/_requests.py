@@ -46,11 +46,15 @@ class Options:
         if self.token is not None and not re.fullmatch(r"[\w.~+/=-]+", self.token, re.ASCII):
             raise InvalidTokenError("The token is malformed")
 
+    @property
+    def has_secret_key(self) -> bool:
+        """True if `api_key` is the key of a server."""
+        return (self.api_key or "").startswith("jsk_")
+
     def headers(self, token: str | None) -> dict[str, str]:
         """Returns the headers of a request with this access token."""
         # Beside a token, a secret key only selects the tenant. Otherwise each user would have the rights of the key.
-        is_secret = self.api_key and self.api_key.startswith("jsk_")
-        api_key = None if token and is_secret else self.api_key
+        api_key = None if token and self.has_secret_key else self.api_key
         headers = {
             "Authorization": token and f"Bearer {token}",
             "X-API-Key": api_key,

@@ -68,7 +68,7 @@ class AsyncTransport:
             except AuthenticationError as error:
                 if refreshes >= REFRESHES.get(error.code, 0):
                     raise
-            token, refreshes = await self.session.renew(token), refreshes + 1
+            token, refreshes = await self.session.renew(token, self.options.client_address), refreshes + 1
 
     async def _send(self, request: Request, token: str | None) -> httpx.Response:
         attempt = proofs = 0

@@ -80,7 +80,7 @@ fn no_sequence_of_resets_lets_the_mailbox_pass_a_second_factor() {
             (Backend, &[ResetAccount, ReplaceAddress, RequireMfa(true), RequireMfa(false)]),
         ],
     );
-    assert_eq!(coverage, Coverage { states: 540, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 610, refused: vec![] });
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn no_sequence_of_a_thief_outlasts_a_reset() {
     let person = [LogInByMail(Browser), ResetPassword(Browser), AddApp, Disown, UndoAddress];
     let coverage =
         search(&[ACCOUNT], &[(Stranger, &thief), (Person, &person), (Backend, &[ResetAccount])]);
-    assert_eq!(coverage, Coverage { states: 647, refused: vec![Disown] });
+    assert_eq!(coverage, Coverage { states: 725, refused: vec![Disown] });
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn no_sequence_of_the_tenants_directory_verifies_the_account_of_a_stranger() {
         &[],
         &[(Stranger, &stranger), (Person, &[LogInWithPassword]), (TenantDirectory, &directory)],
     );
-    assert_eq!(coverage, Coverage { states: 105, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 113, refused: vec![] });
 }
 
 #[test]
@@ -235,7 +235,7 @@ fn no_login_method_of_a_deleted_employee_passes_to_the_successor() {
     ];
     let coverage =
         search(&[ORGANIZATION, ACCOUNT, &setup], &[(Person, &employee), (Owner, &owner)]);
-    assert_eq!(coverage, Coverage { states: 102, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 118, refused: vec![] });
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn no_sequence_of_mapped_roles_makes_an_owner() {
             (Admin, &[RemoveMember]),
         ],
     );
-    assert_eq!(coverage, Coverage { states: 54, refused });
+    assert_eq!(coverage, Coverage { states: 48, refused });
 }
 
 #[test]
@@ -283,7 +283,7 @@ fn no_session_of_a_removed_employee_passes_required_single_sign_on() {
             (Backend, &backend),
         ],
     );
-    assert_eq!(coverage, Coverage { states: 1, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 36, refused: vec![] });
 }
 
 #[test]
@@ -301,7 +301,7 @@ fn no_removed_factor_and_no_earlier_request_passes_the_first_factor_of_the_owner
         &[ACCOUNT, &[(Stranger, Steal(Kind::Password))]],
         &[(Stranger, &thief), (Person, &person)],
     );
-    assert_eq!(coverage, Coverage { states: 1, refused: vec![] });
+    assert_eq!(coverage, Coverage { states: 55, refused: vec![] });
 }
 
 /// The person's only factor is a passkey. The stranger has stolen the password, and has signed in before any rule.
