@@ -250,7 +250,7 @@ async fn a_member_with_every_permission_manages_no_domain_connection_or_director
         (Method::PATCH, sales.clone(), replace(json!({ "displayName": "Admin" }))),
         (Method::DELETE, sales, Value::Null),
         (Method::POST, scim("Bulk"), json!({ "Operations": [operation] })),
-        (Method::DELETE, at("domains/acme.example"), Value::Null),
+        (Method::DELETE, at("domains/acme.example?force=true"), Value::Null),
     ];
     expect_only_for_owners(&team, requests).await;
     team.bob.session.get(&scim("Users")).await.expect_status(200);

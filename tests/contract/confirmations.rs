@@ -5,13 +5,14 @@ use std::fs;
 use janua_tests::program::workspace;
 
 /// The red buttons that act without `parts::confirm`, each by a part of its markup and with the reason.
-const WITHOUT_CONFIRMATION: [(&str, &str); 8] = [
+const WITHOUT_CONFIRMATION: [(&str, &str); 9] = [
     (r#"value="end""#, "the user can sign in again"),
     (r#"value="end-others""#, "the user can sign in again"),
     (r#"value="forget""#, "the user can remember the device again"),
     (r#"value="unassign""#, "the same page assigns the role again"),
     (r#"value="unmap-group""#, "the same page maps the group again"),
     (r#"value="disable""#, "the form asks for a code"),
+    ("page.t.domains_remove_anyway", "it is the answer to a question of the server"),
     ("page.t.delete_title", "the form has a checkbox, which the server checks"),
     ("page.t.organization_delete ", "the form has a checkbox, which the server checks"),
 ];

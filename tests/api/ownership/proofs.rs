@@ -44,12 +44,15 @@ async fn expect_verified_and_kept(
     passkey: &mut Authenticator,
 ) {
     assert_eq!(account(node, &user.id).await["emailVerified"], true, "{way:?}");
-    log_in_with_passkey(node, passkey).await.expect_ok(200);
-    // A new password ends the sessions by itself.
-    if way != Mailed::ResetLink {
+    // A new password ends the sessions, and pauses the passkeys. After a reset of the account, it would need one of them.
+    if way == Mailed::ResetLink {
+        let login = node.api.login(&user.email, NEW_PASSWORD).await.expect_ok(200);
+        Session::of(&node.api, login.data()).step_up_with(passkey).await.expect_ok(200);
+    } else {
         user.session.me().await.expect_ok(200);
         user.log_in().await;
     }
+    log_in_with_passkey(node, passkey).await.expect_ok(200);
 }
 
 async fn expect_reset(node: &Node, user: &User, passkey: &mut Authenticator) {

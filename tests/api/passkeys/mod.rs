@@ -181,7 +181,10 @@ async fn passkeys_are_listed_renamed_and_removed() {
     };
     let one = list().await;
     assert_eq!(one.len(), 1);
-    has_exactly(&one[0], &["id", "name", "backedUp", "transports", "createdAt", "lastUsedAt"]);
+    has_exactly(
+        &one[0],
+        &["id", "name", "backedUp", "paused", "transports", "createdAt", "lastUsedAt"],
+    );
     assert_eq!((&one[0]["id"], &one[0]["lastUsedAt"]), (&json!(id), &Value::Null));
     let signed = key.sign(&node.api.begin_passkey_login(json!({})).await);
     node.api.complete_passkey_login(signed).await.expect_ok(200);

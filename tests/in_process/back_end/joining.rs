@@ -131,8 +131,7 @@ async fn the_offer_replaces_the_empty_list_unless_single_sign_on_is_required() {
     assert!(body(&page).contains("Join Acme") && !body(&page).contains("class=\"empty\""));
 
     product.must("PATCH ~", json!({ "settings": { "ssoRequired": true } })).await;
-    let page = ada.get("/ui/organizations").await;
-    assert!(!body(&page).contains("Join Acme") && body(&page).contains("class=\"empty\""));
+    assert_eq!(ada.get("/ui/organizations").await.status, 401);
 }
 
 #[tokio::test(flavor = "multi_thread")]

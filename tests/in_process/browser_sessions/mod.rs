@@ -45,8 +45,9 @@ impl<'a> Browser<'a> {
 
     pub async fn post(&mut self, path: &str, fields: &str) -> TestResponse {
         let form = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
-        let body =
-            format!("formToken={}&{fields}", janua_pages::form::token(&self.cookies["janua-form"]));
+        let tenant = path.split_once("?tenant=").map(|(_, id)| format!("-{id}"));
+        let cookie = &self.cookies[&format!("janua-form{}", tenant.unwrap_or_default())];
+        let body = format!("formToken={}&{fields}", janua_pages::form::token(cookie));
         self.send(form, &body).await
     }
 
@@ -328,8 +329,7 @@ async fn each_tenant_has_its_own_cookie() {
 
 #[tokio::test]
 async fn required_single_sign_on_ends_the_use_of_a_cookie_from_a_password() {
-    let machine = Machine::default();
-    let server = server(&machine).await;
+    let server = server(&Machine::default()).await;
     let (mut browser, first, _) = with_two_applications(&server).await;
     let create = bearing(Request::post("/organizations"), &token(&first));
     let created = server.send(create, &json!({ "name": "Acme" })).await.json();
@@ -341,8 +341,7 @@ async fn required_single_sign_on_ends_the_use_of_a_cookie_from_a_password() {
     let required = server.send(require, &json!({ "settings": { "ssoRequired": true } })).await;
     assert_eq!(required.status, 200, "{required:?}");
     let page = browser.post(&format!("/ui/continue?{APPLICATION}"), "").await;
-    assert_eq!((page.status, page.header("refresh")), (403, ""));
-    machine.pass(301_000);
+    assert_eq!((page.status, page.header("refresh")), (401, ""));
     assert_eq!(browser.status("/ui/account").await, 401);
 }
 

@@ -108,6 +108,7 @@ async fn a_transfer_says_that_it_ends_the_scim_token_and_the_settings_show_it_un
     let scene = Scene::start().await;
     let acme = scene.organization("acme", false).await;
     let mut owner = scene.sign_in_to(&acme, "owner").await;
+    scene.manage(Method::PATCH, &acme, json!({ "features": ["scim"] })).await;
     let heir = scene.add_member(&acme, "heir@example.com").await;
     let issue = async |email: &str| {
         let session = Session::of(&scene.api, scene.api.login(email, PASSWORD).await.data());

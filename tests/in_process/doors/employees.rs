@@ -179,9 +179,10 @@ async fn a_session_from_before_the_requirement_is_led_to_single_sign_on() {
     scene.manage(Method::PATCH, &acme, json!({ "settings": { "ssoRequired": true } })).await;
 
     tab.go_to(&format!("{SIGN_IN}?redirect_uri={PAGE}")).await;
-    tab.submit("/ui/continue", &[]).await;
-    tab.expect_text("Your organization uses single sign-on.");
-    assert!(!tab.page.text.contains("Continue as") && !tab.page.text.contains("current-password"));
+    assert!(!tab.page.text.contains("Continue as"));
+    tab.submit(SIGN_IN, &[("email", ANN)]).await;
+    scene.return_from_issuer(&mut tab, ANN).await;
+    assert!(tab.redirect_target().starts_with(PAGE));
 }
 
 #[tokio::test]

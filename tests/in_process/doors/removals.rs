@@ -77,7 +77,7 @@ impl Company {
     async fn try_logins(&self, logins: &mut Logins) -> [bool; 3] {
         let refreshed = logins.session.refresh().await;
         if refreshed.status == 200 {
-            logins.session = Session::of(&self.scene.api, refreshed.data());
+            logins.session = Session::of(&self.scene.api, &json!({ "session": refreshed.data() }));
         }
         logins.browser.go_to("/ui/account").await;
         let key = json!({ "key": logins.key });

@@ -206,7 +206,7 @@ async fn a_page_prints_no_cookie_and_a_neighbour_accepts_none_of_its_values() {
     let scene = Scene::start().await;
     let operator = scene.node.keys().unwrap().operator_token();
     let request = scene.api.request(Method::POST, "/admin/tenants").bearer_auth(operator);
-    let tenant = json!({ "id": "neighbour", "name": "Neighbour" });
+    let tenant = json!({ "id": "neighbour", "slug": "neighbour", "name": "Neighbour" });
     answer(request.json(&tenant)).await.expect_ok(201);
     let mut browser = scene.open("/ui/sign-up?tenant=neighbour").await;
     let read_by_styles = browser.form_token().to_owned();

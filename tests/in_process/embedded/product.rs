@@ -121,7 +121,8 @@ impl Product {
     pub async fn cookie(&self, tenant: &str, email: &str, password: &str) -> String {
         let path = format!("/id/ui/sign-in?tenant={tenant}");
         let fields = format!("formToken={FORM_TOKEN}&email={email}&password={password}");
-        let page = self.post(&path, &[FORM, ("cookie", "janua-form=f")], &fields).await;
+        let cookies = format!("janua-form=f; janua-form-{tenant}=f");
+        let page = self.post(&path, &[FORM, ("cookie", &cookies)], &fields).await;
         let lines = page.headers.get_all("set-cookie").iter();
         let mut cookies = lines.filter_map(|line| line.to_str().ok()?.split(';').next());
         let cookie = cookies.find(|cookie| cookie.starts_with("janua-session"));

@@ -295,7 +295,7 @@ fn meets_mfa_rule(methods: &[Method]) -> bool {
 
 impl LoginPolicy {
     /// The groups in `login.mfaGroupIds`.
-    pub(crate) fn mfa_groups(&self) -> Vec<GroupId> {
+    pub fn mfa_groups(&self) -> Vec<GroupId> {
         self.login.mfa_group_ids.iter().filter_map(|id| id.parse().ok()).collect()
     }
 

@@ -323,7 +323,7 @@ fn no_sequence_of_a_password_thief_replaces_the_passkey() {
     for rule in rules {
         let setup = [ORGANIZATION, rule, ACCOUNT, &[(Backend, AddMember)], PASSKEY];
         let refused = vec![RequestAddress, AddPasskey];
-        assert_eq!(search(&setup, parties), Coverage { states: 11, refused });
+        assert_eq!(search(&setup, parties), Coverage { states: 13, refused });
     }
 }
 
