@@ -74,7 +74,8 @@ async fn after_a_password_reset_only_the_passkey_that_the_owner_confirms_signs_i
 #[tokio::test]
 async fn after_a_password_reset_a_linked_account_signs_in_only_as_the_mailbox_or_after_a_new_link()
 {
-    let scene = Scene::start().await;
+    let scene =
+        Scene::with(&[("limits.authentication", "0"), ("limits.password_reset", "0")]).await;
     let ann = scene.create_ann().await;
     let thief = claims("mallory@example.com");
     scene.link(&ann.session, &thief).await;
