@@ -116,7 +116,7 @@ async fn a_transfer_says_that_it_ends_the_scim_token_and_the_settings_show_it_un
     };
     let page = format!("{MEMBER}?user={heir}");
     owner.go_to(&page).await;
-    assert!(!owner.page.text.contains("Directory sync"));
+    assert!(!owner.page.text.contains("Directory sync will stop"));
     issue("owner@example.com").await;
     owner.go_to(&page).await;
     owner.expect_text("Directory sync will stop");

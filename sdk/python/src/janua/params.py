@@ -889,7 +889,7 @@ class ExportUsersRequest(TypedDict):
     """Request for a page of users."""
 
     allow_lost_factors: NotRequired[bool]
-    """True if users stay active although their passkeys stay behind, because they have not signed in since a reset."""
+    """True if users stay active although their passkeys stay behind, because a reset has paused them."""
     cursor: NotRequired[str | None]
     """The `nextCursor` of the previous page."""
     organizations: NotRequired[bool]

@@ -5081,7 +5081,7 @@ export type ExchangedLogIn = LogIn & {
  */
 export type ExportUsersRequest = {
     /**
-     * True if users stay active although their passkeys stay behind, because they have not signed in since a reset.
+     * True if users stay active although their passkeys stay behind, because a reset has paused them.
      */
     allowLostFactors?: boolean;
     /**

@@ -189,8 +189,8 @@ export class Auth extends Resource {
    * Sets a new password with the token of a mailed link, and revokes all sessions.
    *
    * `POST /auth/password/reset` needs no key where there is a default tenant.
-   * @throws JanuaError with `token_used`, `login_method_disabled`, `password_breached`, `weak_password` or a common
-   * code.
+   * @throws JanuaError with `token_used`, `login_method_disabled`, `sso_required`, `password_breached`, `weak_password`
+   * or a common code.
    */
   resetPassword(reset: Body<'POST /auth/password/reset'>, options?: CallOptions) {
     return this.request('POST /auth/password/reset', { body: reset }, options);

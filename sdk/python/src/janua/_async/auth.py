@@ -128,8 +128,8 @@ class AsyncAuth(AsyncResource):
         """Set a new password with a mailed token; all sessions end.
 
         `POST /auth/password/reset` needs no key where there is a default tenant.
-        Raises `APIError` with `token_used`, `login_method_disabled`, `password_breached`, `weak_password` or a common
-        code.
+        Raises `APIError` with `token_used`, `login_method_disabled`, `sso_required`, `password_breached`,
+        `weak_password` or a common code.
         """
         return await self._call(
             models.PasswordChanged, "POST", "/auth/password/reset", encode(params.ResetPasswordRequest, fields)

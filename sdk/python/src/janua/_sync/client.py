@@ -159,9 +159,12 @@ class JanuaClient:
             raise ValueError("there is no session: the login requires a second factor")
         options = self._transport.options
 
-        def refresh(tokens: SessionTokens) -> SessionTokens:
+        def refresh(tokens: SessionTokens, address: str | None) -> SessionTokens:
             # After a lost response, only a request with the same key receives the successor.
             keyed = replace(options, token=None, organization_id=None, idempotency_key=tokens.refresh_key)
+            if options.has_secret_key:
+                # Without an address, an IP rule would judge this server.
+                keyed = replace(keyed, client_address=address or "0.0.0.0")
             return self._with(keyed, None).auth.refresh(refresh_token=tokens.refresh_token)
 
         return self._with(options, Session(session, refresh, on_refresh))
@@ -233,7 +236,7 @@ class JanuaClient:
         for _ in range(MAX_REFRESHES):
             if self.server_time() < refresh_time(token):
                 break
-            token = session.renew(token)
+            token = session.renew(token, self._transport.options.client_address)
         return token
 
     def server_time(self) -> float:

@@ -14,7 +14,7 @@ MAX_REFRESHES = 2
 class Refresh(Protocol):
     """Exchange of tokens for their successors."""
 
-    def __call__(self, tokens: SessionTokens) -> SessionTokens: ...
+    def __call__(self, tokens: SessionTokens, address: str | None) -> SessionTokens: ...
 
 
 class Session:
@@ -27,18 +27,18 @@ class Session:
         self._lock = PerProcess(Lock)
         self._end: AuthenticationError | None = None
 
-    def renew(self, expired: str) -> str:
-        """Returns a new access token. Parallel requests with the same expired token cause one refresh."""
+    def renew(self, expired: str, address: str | None) -> str:
+        """Returns a new access token for a user at an IP address. Parallel requests cause one refresh."""
         # Decision: a cancelled request does not cancel the refresh, because the old refresh token would be lost.
-        return completed(self._renew(expired))
+        return completed(self._renew(expired, address))
 
-    def _renew(self, expired: str) -> str:
+    def _renew(self, expired: str, address: str | None) -> str:
         with self._lock.get():
             if self._end:
                 raise self._end
             if self.tokens.access_token == expired:
                 try:
-                    self.tokens = self._refresh(self.tokens)
+                    self.tokens = self._refresh(self.tokens, address)
                 except AuthenticationError as error:
                     if is_session_end(error):
                         self._end = error

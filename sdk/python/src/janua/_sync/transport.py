@@ -68,7 +68,7 @@ class Transport:
             except AuthenticationError as error:
                 if refreshes >= REFRESHES.get(error.code, 0):
                     raise
-            token, refreshes = self.session.renew(token), refreshes + 1
+            token, refreshes = self.session.renew(token, self.options.client_address), refreshes + 1
 
     def _send(self, request: Request, token: str | None) -> httpx.Response:
         attempt = proofs = 0
