@@ -18,7 +18,7 @@ from uuid import uuid4
 
 import httpx
 
-from . import JanuaClient, models, params
+from . import ConflictError, JanuaClient, models, params
 
 __all__ = ["DevServer", "DevServerError", "SignedInUser", "TestUser", "connect_dev_server", "start_dev_server"]
 
@@ -327,7 +327,13 @@ def _redirect_webhooks(janua: JanuaClient, url: str) -> None:
     document = janua.tenant.get_configuration()
     for webhook in document["webhooks"].values():
         webhook["url"] = url
-    janua.tenant.apply_configuration(document | {"source": source})
+    try:
+        janua.tenant.apply_configuration(document | {"source": source})
+    except ConflictError as error:
+        if error.code != "stale_revision":
+            raise
+        # The file has a revision, and the export does not show it.
+        janua.tenant.apply_configuration(document | {"source": source, "revision": 2**53 - 1})
 
 
 def _register_application(janua: JanuaClient, origin: str, callback_path: str) -> str:

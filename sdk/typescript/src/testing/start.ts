@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { JanuaClient } from '../client.js';
+import { JanuaError } from '../errors.js';
 import { assertName } from '../permissions.js';
 import { type ApplicationOptions, DevServer } from './dev-server.js';
 import { AttachedProcess, freePort, isListening } from './processes.js';
@@ -105,7 +106,12 @@ async function redirectWebhooks({ client, appUrl }: DevServer, webhookUrl?: stri
   const document = await client.tenant.getConfiguration();
   const webhooks = Object.values(document.webhooks as Record<string, { url: string }>);
   for (const webhook of webhooks) webhook.url = new URL(webhookUrl!, appUrl).href;
-  await client.tenant.applyConfiguration({ ...document, source: first.managedBy });
+  const changed = { ...document, source: first.managedBy };
+  await client.tenant.applyConfiguration(changed).catch((error: unknown) => {
+    if (!(error instanceof JanuaError && error.code === 'stale_revision')) throw error;
+    // The file has a revision, and the export does not show it.
+    return client.tenant.applyConfiguration({ ...changed, revision: Number.MAX_SAFE_INTEGER });
+  });
 }
 
 /** Creates the application unless the configuration has it, and returns a key for it. */
