@@ -142,7 +142,8 @@ async fn a_node_with_an_old_disk_image_supersedes_later_backups_only_on_request(
     node.restart().await;
     node.register("alice").await;
     back_up(&node).await;
-    let abandoned = back_up(&node).await;
+    back_up(&node).await;
+    node.register("dave").await;
     stop(&node).await;
     let chain = last_chain(&store).await;
 
@@ -150,11 +151,11 @@ async fn a_node_with_an_old_disk_image_supersedes_later_backups_only_on_request(
     fs::rename(image, node.data_dir()).unwrap();
     node.restart().await;
     node.register("bob").await;
-    wait::until("the status names the abandoned backup", async || {
-        status(&node).await["warnings"].to_string().find(&abandoned)
+    wait::until("the status names a restore with all later changes", async || {
+        status(&node).await["warnings"].to_string().find("`--scheduled latest`")
     })
     .await;
-    wait_for_latest(&store, &["alice"]).await;
+    wait_for_latest(&store, &["alice", "dave"]).await;
     back_up(&node).await;
     wait_for_chain_after(&store, chain).await;
     node.register("carol").await;
