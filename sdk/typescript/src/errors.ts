@@ -69,7 +69,7 @@ export function isSessionEnd(error: unknown): boolean {
 export function unexpectedResponse({ status, headers }: Response): JanuaError {
   // A browser hides the status of a redirect.
   const kind = status >= 200 && status < 300 ? (headers.get('Content-Type') ?? 'no content') : 'a redirect';
-  const message = `The response is not from the API: it is ${kind}. Check baseUrl and the proxies before the server`;
+  const message = `The response is not from the API: it is ${kind}. Check baseUrl and proxies`;
   return new JanuaError(message, { code: 'unexpected_response', status });
 }
 

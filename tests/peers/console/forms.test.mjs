@@ -279,11 +279,12 @@ test('a login to an application and its logout are one row each, although they a
     code_challenge: createHash('sha256').update(codeVerifier).digest('base64url'),
     code_challenge_method: 'S256',
   });
-  const form = await fetch(`${node.url}/ui/sign-in?${flow}`, { headers: { Cookie: 'janua-form=f' } });
+  const headers = { Cookie: `janua-form-${tenant}=f` };
+  const form = await fetch(`${node.url}/ui/sign-in?${flow}`, { headers });
   const [, formToken] = (await form.text()).match(/name="formToken" value="(.*?)"/);
   const signedIn = await fetch(`${node.url}/ui/sign-in?${flow}`, {
     method: 'POST',
-    headers: { Cookie: 'janua-form=f' },
+    headers,
     body: new URLSearchParams({ formToken, email: user.email, password: PASSWORD }),
     redirect: 'manual',
   });

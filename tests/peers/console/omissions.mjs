@@ -43,7 +43,6 @@ export const OMISSIONS = {
     'POST /admin/tenants settings.…',
     'POST /admin/tenants shard',
     'PATCH /admin/tenants/{tenantId} settings.…',
-    'PATCH /tenant force',
     'PATCH /tenant issuerPath',
     'PATCH /tenant publicUrl',
     'PATCH /tenant releaseHost',

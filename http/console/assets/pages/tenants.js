@@ -164,7 +164,11 @@ function tenantActions(tenant) {
               hosts: tenant.formerHosts?.join(', ') ?? '',
             }),
           },
-          { name: 'force', label: t('Change it even if passkeys are removed, or connections or SAML logins fail'), type: 'checkbox' },
+          {
+            name: 'force',
+            label: t('Change it even if passkeys are removed, or connections or SAML logins fail'),
+            type: 'checkbox',
+          },
         ],
         success: t('Saved {name}.', { name }),
       }),

@@ -96,7 +96,9 @@ const LOCKOUT = {
 /** @type {Section} */
 const PASSKEYS = {
   title: t('Passkeys'),
-  description: t('Passkeys belong to a domain. It can change only if they are removed, and their users then receive an email.'),
+  description: t(
+    'Passkeys belong to a domain. It can change only if they are removed, and their users then receive an email.',
+  ),
   fields: [
     { name: 'settings.webauthn.rpId', label: t('Domain') },
     { name: 'settings.webauthn.rpName', label: t('Name in authenticators') },
