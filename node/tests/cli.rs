@@ -79,7 +79,8 @@ fn configured_files_are_checked_before_a_node_starts() {
         (vec![("storage.previous_key_file", short)], "storage.previous_key_file"),
         (vec![("mail.smtp_ca", nowhere)], "mail.smtp_ca"),
         (vec![("mail.smtp_url", "smtps://mail"), ("mail.smtp_ca", short)], "mail.smtp_ca"),
-        (vec![("http.tls_certificate", short), ("http.tls_key", nowhere)], "http.tls_certificate"),
+        (vec![("http.tls_certificate", short), ("http.tls_key", nowhere)], "http.tls_key"),
+        (vec![("http.tls_certificate", short), ("http.tls_key", short)], "http.tls_certificate"),
     ] {
         let set = settings.iter().map(|(key, value)| format!("--set={key}={value}"));
         let set: Vec<_> = set.collect();

@@ -137,12 +137,13 @@ fn single_sign_on_binds_a_former_owner_who_may_no_longer_use_a_passkey() {
         access::accept_login(&world.view(), login, world.now).is_ok()
     };
     assert!(accepts(&world, Method::Passkey));
+    assert!(accepts(&world, Method::Federated), "Acme has no connection, so a provider counts");
 
     world.act(Principal::Operator, RemoveMember { user: user(BOB) }).expect("a removal");
     assert!(!accepts(&world, Method::Passkey));
     assert_eq!(world.refresh(BOB, UNUSED_TOKEN).err(), Some(Rejection::SessionRevoked));
     assert_eq!(world.log_in(BOB, 6, SESSION_LIMIT).err(), Some(Rejection::SsoRequired));
-    assert!(accepts(&world, Method::Federated), "Acme has no connection, so a provider counts");
+    assert!(!accepts(&world, Method::Federated));
 }
 
 #[test]
