@@ -142,7 +142,12 @@ impl AccessKey {
         if access::restriction(view, id, login.connection)?.is_some() {
             return Err(Rejection::RestrictedSession.into());
         }
-        login.require_continuable(view, user.ldap.map(|entry| entry.connection), now)
+        login.require_continuable(
+            view,
+            &user,
+            user.ldap.as_ref().map(|entry| entry.connection),
+            now,
+        )
     }
 
     /// The login that the key remembers. A key that a server has issued has no methods.

@@ -41,7 +41,10 @@ async fn the_address_of_a_login_activates_no_group_of_the_former_address() {
     node.manage(Method::PUT, &format!("/groups/{group}/members/{user}"), Value::Null)
         .await
         .expect_ok(200);
-    guests::link(&session, &issuer, &connection, &corp.employee("mallory")).await;
+    // With another verified address, the link would be refused.
+    let mut unverified = corp.employee("mallory");
+    unverified["email_verified"] = false.into();
+    guests::link(&session, &issuer, &connection, &unverified).await;
     let login =
         sign_in(&node, &issuer, &connection, &corp.employee("mallory")).await.expect("a login");
     assert_eq!(login.text_of("user.id"), user);

@@ -318,6 +318,7 @@ async fn each_tenant_has_its_own_cookie() {
     let (mut browser, first, _) = with_two_applications(&server).await;
     let cookie = browser.cookies["janua-session"].clone();
     browser.cookies.insert(format!("janua-session-{tenant}"), cookie);
+    browser.cookies.insert(format!("janua-form-{tenant}"), "g".into());
     assert_eq!(browser.status(&account).await, 401);
     let fields = format!("email={ALICE}&password={PASSWORD}");
     browser.post(&format!("/ui/sign-up?tenant={tenant}"), &fields).await;

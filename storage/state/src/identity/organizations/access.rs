@@ -263,11 +263,21 @@ pub fn accept_login(
     now: Timestamp,
 ) -> Result<(), ApplyError> {
     let Some(user) = view.get::<User>(login.user)? else { return Ok(()) };
+    accept_login_of(view, &user, login, now)
+}
+
+/// Does the same for a user whose record is already read.
+pub(crate) fn accept_login_of(
+    view: &View<'_>,
+    user: &User,
+    login: Authentication<'_>,
+    now: Timestamp,
+) -> Result<(), ApplyError> {
     let Some(organization) = view.organization_requiring_sso(user.profile.email())? else {
         return Ok(());
     };
     require_single_sign_on(view, &organization, login)?;
-    if view.version()? >= 4 && is_shut_out(view, organization.id, &user, login, now)? {
+    if view.version()? >= 4 && is_shut_out(view, organization.id, user, login, now)? {
         return Err(Rejection::SsoRequired.into());
     }
     Ok(())

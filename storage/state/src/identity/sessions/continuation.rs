@@ -12,6 +12,7 @@ use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::view::View;
 use crate::identity::organizations::Timeouts;
 use crate::identity::organizations::access::{self, Authentication};
+use crate::identity::users::User;
 
 impl Authentication<'_> {
     /// Checks that the parties that manage the user still accept the login: the organization with the domain of the email
@@ -19,10 +20,11 @@ impl Authentication<'_> {
     pub fn require_continuable(
         self,
         view: &View<'_>,
+        user: &User,
         directory: Option<LdapConnectionId>,
         now: Timestamp,
     ) -> Result<(), ApplyError> {
-        access::accept_login(view, self, now)?;
+        access::accept_login_of(view, user, self, now)?;
         match directory {
             Some(id) if view.is_ldap_stale(id, self.user, now)? => {
                 Err(Rejection::ReauthenticationRequired.into())
@@ -49,7 +51,14 @@ impl Session {
         if view.version()? < 4 {
             return self.require_login_rules_v3(view, now);
         }
-        Authentication::from(self).require_continuable(view, self.ldap_connection(), now)?;
+        if let Some(user) = view.get::<User>(self.user)? {
+            Authentication::from(self).require_continuable(
+                view,
+                &user,
+                self.ldap_connection(),
+                now,
+            )?;
+        }
         self.require_mfa_rule(view)
     }
 
