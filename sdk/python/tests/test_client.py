@@ -137,7 +137,9 @@ def expired(expired_sessions: list[SessionTokens]) -> SessionTokens:
 
 
 @pytest.mark.parametrize(("address", "is_admitted"), [(None, False), ("198.51.100.5", False), ("203.0.113.5", True)])
-def test_a_refresh_is_judged_by_the_address_of_the_user(janua: JanuaClient, address: str | None, is_admitted: bool) -> None:
+def test_a_refresh_is_judged_by_the_address_of_the_user(
+    janua: JanuaClient, address: str | None, is_admitted: bool
+) -> None:
     ada = registered(janua)
     id = ada.organizations.create(name="Acme").id
     ada.organizations.switch(id)

@@ -340,7 +340,7 @@ function domainActions(orgId, { domain, verified, autoJoin }) {
  * The removal of a domain that is in use.
  * @param {string} orgId
  * @param {string} domain
- * @param {{ field: string, message: string }[]} details
+ * @param {{ field?: string, message?: string }[]} details
  */
 function forceRemoval(orgId, domain, details) {
   const number = details.find(({ field }) => field === 'members')?.message ?? '0';
