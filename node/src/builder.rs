@@ -190,8 +190,8 @@ impl Builder {
     /// use janua::hooks::{Point, Response};
     ///
     /// let builder = janua::Node::builder().hook(Point::Login, |request| async move {
-    ///     let user = request.user;
-    ///     let is_staff = user.email_verified && user.email.is_some_and(|email| email.ends_with("@example.com"));
+    ///     let user = &request.user;
+    ///     let is_staff = user.email_verified && user.email.as_ref().is_some_and(|email| email.ends_with("@example.com"));
     ///     Ok(if is_staff { Response::allow() } else { Response::deny("Only for our staff") })
     /// });
     /// ```
