@@ -264,12 +264,13 @@ async fn a_repetition_ends_a_password_whose_new_hash_is_of_an_unknown_hasher() {
 async fn a_user_takes_the_former_address_of_a_line_in_a_later_request() {
     let node = Node::start().await;
     let file = node.directory().join("lines");
+    let kept = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq";
     let run = async |names: [&str; 3], options: &[&str]| {
         let line =
             |id: &str, name: &str| json!({ "id": id, "email": format!("{name}@example.com") });
         let mut lines = vec![line("first", names[0]), line("second", names[1])];
         lines.extend((0..2000).map(|id| line(&id.to_string(), &id.to_string())));
-        lines.push(line("third", names[2]));
+        lines.push(line(kept, names[2]));
         fs::write(&file, String::from_iter(lines.iter().map(|line| format!("{line}\n")))).unwrap();
         let command = options.iter().fold(import(&node, "janua", &file), Janua::and);
         result(&command.run().await.expect_success())
@@ -330,6 +331,12 @@ async fn only_a_complete_export_suspends_the_users_whom_it_lacks() {
         run(&["ada", "bo", "cy"], true).await.expect_success();
         if source != "firebase" {
             run(&["ada", "bo"], false).await.expect_success();
+        }
+        if source == "keycloak" {
+            let service = json!({ "id": "s", "serviceAccountClientId": "a", "enabled": true });
+            let partial = json!({ "realm": "shop", "clients": [], "users": [service] });
+            fs::write(&file, partial.to_string()).unwrap();
+            import(&node, source, &file).and(OVERWRITE).run().await.expect_success();
         }
         run(&["ada"], true).await.expect_failure(2, "another instance");
         assert_eq!(get(&node, "/users?status=suspended").await["totalCount"], 0, "{source}");

@@ -38,6 +38,22 @@ async fn a_line_that_has_waited_does_not_replace_a_later_one_of_its_user() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_new_address_follows_an_id_of_janua_but_never_into_an_account_of_this_tenant() {
+    let server = TestServer::new().await;
+    server.register("local@example.com").await;
+    let local = get(&server, "/users").await.json()["data"]["users"][0]["id"].take();
+    for (id, name) in [(json!("usr_01jhmz5ajs9p9tbgc0n4d5x9xq"), "a"), (local.clone(), "b")] {
+        for (number, result) in [(1, "created"), (2, "updated")] {
+            let line = json!({ "id": id, "email": format!("{name}{number}@example.com") });
+            assert_eq!(results(&server, "overwrite=true", &[line]).await, [result]);
+        }
+    }
+    assert_eq!(get(&server, "/users").await.json()["data"]["totalCount"], 3);
+    let kept = get(&server, &format!("/users/{}", local.as_str().unwrap())).await.json();
+    assert_eq!(kept["data"]["email"], "local@example.com");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn only_the_lines_of_a_real_conflict_fail() {
     let server = TestServer::new().await;
     import(&server, &[line(1, "a"), line(2, "b"), line(3, "c"), line(4, "d")]).await;

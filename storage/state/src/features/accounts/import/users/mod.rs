@@ -131,7 +131,7 @@ impl ImportedUser {
     ) -> Result<ImportOutcome, ApplyError> {
         let view = context.view();
         let holders = Holders::find(&view, &self)?;
-        let found = self.find(&view, holders.email.as_ref().or(holders.username.as_ref()))?;
+        let found = self.find(&view, &holders, options.overwrites)?;
         let removes_email =
             self.has_no_email && found.as_ref().is_some_and(|user| user.profile.email.is_some());
         let failure = if (self.email.is_none() && self.username.is_none())
@@ -170,7 +170,7 @@ impl ImportedUser {
     /// True if the line gives an existing account another email address or username, or removes one.
     pub(super) fn changes_login_name(&self, view: &View<'_>) -> Result<bool, ApplyError> {
         let holders = Holders::find(view, self)?;
-        let found = self.find(view, holders.email.as_ref().or(holders.username.as_ref()))?;
+        let found = self.find(view, &holders, true)?;
         Ok(found.is_some_and(|User { profile, .. }| {
             change(&self.email, self.has_no_email).is_some_and(|new| new != profile.email)
                 || change(&self.username, self.has_no_username)
@@ -199,11 +199,18 @@ impl ImportedUser {
             .map(drop)
     }
 
-    /// Finds the account of an earlier import. `holder` is the account with the email address, else with the username.
+    /// Finds the account of an earlier import.
     ///
     /// An account whose id has the same random bits was created by an earlier attempt of this request.
     /// An external id can pass to another account, so it never suffices alone.
-    fn find(&self, view: &View<'_>, holder: Option<&User>) -> Result<Option<User>, StorageError> {
+    /// With `overwrites`, an id of Janua finds an imported account, or a new address would create a second one.
+    fn find(
+        &self,
+        view: &View<'_>,
+        holders: &Holders,
+        overwrites: bool,
+    ) -> Result<Option<User>, StorageError> {
+        let holder = holders.email.as_ref().or(holders.username.as_ref());
         if let Some(former) = &self.former_id
             && let Some(id) = view.former_id_holder(former)?
         {
@@ -218,6 +225,12 @@ impl ImportedUser {
                 || (replaced_id.is_some() && user.former_id == replaced_id)
         };
         match (holder.filter(is_same), self.kept_id) {
+            (None, Some(kept))
+                if overwrites && view.version()? >= 4 && self.former_id.is_none() =>
+            {
+                let id = view.former_id_holder(&format!("import:{kept}"))?.unwrap_or(kept);
+                Ok(view.get::<User>(id)?.filter(|user| user.is_imported || has_external_id(user)))
+            }
             (None, Some(kept)) => Ok(view.get::<User>(kept)?.filter(has_external_id)),
             (holder, _) => Ok(holder.cloned()),
         }
