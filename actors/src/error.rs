@@ -270,6 +270,10 @@ impl From<Rejection> for RequestError {
                               changed meanwhile; start it again";
                 vec![Detail::new("ticket", reason)]
             }
+            Rejection::TransferToSelf => vec![Detail::new("userId", "must be another member")],
+            Rejection::InvitationAccepted => {
+                vec![Detail::new("administratorId", "has already set up the account")]
+            }
             Rejection::LastNode => vec![Detail::new("id", "must not be the last node")],
             Rejection::TooFewWorkingNodes => {
                 let rule = "is required, because fewer than two working copies of the data would remain: first start or \

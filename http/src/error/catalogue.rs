@@ -20,7 +20,8 @@ catalogue! {
         MappingGivesOwner, RoleBelowDefault, InvalidMappedGroup, TooManyMappedGroups, UnknownUserOfEvent,
         GroupNameReserved, UnknownPermission, UnknownRole, ExpiryOutOfRange, ExternalIdReserved,
         OrganizationRequired, OrganizationIdTaken, TermsNotCurrent, LdapConnectionDisabled,
-        LdapRunNotHeld, CopyEnded, LastNode, TooFewWorkingNodes, UnknownZone
+        LdapRunNotHeld, CopyEnded, LastNode, TooFewWorkingNodes, UnknownZone, TransferToSelf,
+        InvitationAccepted
     ) = row(S::BAD_REQUEST, "validation_error",
         "Invalid input data")
         .sample(Sample::Detail("email", "is required"));
@@ -187,7 +188,7 @@ catalogue! {
     BackupsDisabled() = row(S::CONFLICT, "backups_disabled",
         "The cluster has no store for backups; set backup.directory or backup.bucket");
     /// Neither the cluster nor the tenant has a way to deliver mail.
-    MailNotConfigured(MailNotConfigured) = row(S::CONFLICT, "mail_not_configured",
+    MailNotConfigured(MailNotConfigured, ClusterMailNotConfigured) = row(S::CONFLICT, "mail_not_configured",
         "No email can be sent, because no mail server is configured; set mail.smtp_url, or the tenant's own delivery")
         .form(None);
     /// `Last-Event-ID` is from before a restore or a recovery of the tenant.
@@ -230,8 +231,8 @@ catalogue! {
     /// The permission is defined already.
     PermissionAlreadyExists(PermissionAlreadyExists) = row(S::CONFLICT, "permission_already_exists",
         "The permission is defined already; choose another id");
-    /// The name is that of a system role or a tenant role.
-    RoleNameReserved(RoleNameReserved, RoleKeyTaken) = row(S::CONFLICT, "role_name_reserved",
+    /// The name is that of a system role, a tenant role, or another role of the organization.
+    RoleNameReserved(RoleNameReserved, RoleKeyTaken, RoleNameTaken) = row(S::CONFLICT, "role_name_reserved",
         "A system role or a tenant role has this name; choose another one")
         .form(Some("name"));
     /// Backups are encrypted to another recovery key, or to none.
@@ -374,6 +375,12 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::PredefinedPermission => "This permission is built in; it cannot be changed",
         Rejection::RoleKeyTaken => "Another tenant role has this key; choose another one",
+        Rejection::RoleNameTaken => {
+            "Another role of the organization has this name; choose another one"
+        }
+        Rejection::ClusterMailNotConfigured => {
+            "The invitation needs the mail server of the cluster, and there is none; ask the operator to set mail.smtp_url, or to invite this person and pass the link on"
+        }
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",
         Rejection::RolesManagedByGroups => {
             "Groups decide the roles and permissions of this member; change the member's groups in the directory or at the identity provider, or change the role mapping"

@@ -306,6 +306,14 @@ pub enum Rejection {
     AccountOfColleague,
     /// The account at the provider does not sign in, because its user has not linked it again since a reset.
     LinkPaused,
+    /// Another custom role of the organization has the name.
+    RoleNameTaken,
+    /// An owner would transfer the organization to themselves.
+    TransferToSelf,
+    /// The invitation of an administrator needs the cluster's mail server, and there is none.
+    ClusterMailNotConfigured,
+    /// The invitation cannot be sent again, because its administrator has set up the account.
+    InvitationAccepted,
 }
 
 impl Rejection {
@@ -351,6 +359,7 @@ impl Rejection {
                 | Self::PermissionAlreadyExists
                 | Self::RoleNameReserved
                 | Self::RoleKeyTaken
+                | Self::RoleNameTaken
                 | Self::UnknownRole(_)
                 | Self::NameTaken
                 | Self::DomainNotAllowed
