@@ -14,6 +14,7 @@ pub mod password_reset;
 pub mod passwords;
 pub mod phones;
 pub mod pictures;
+pub mod previews;
 mod reauthentication;
 pub mod role_mapping;
 pub mod roles;

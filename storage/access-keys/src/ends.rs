@@ -6,14 +6,16 @@ use std::collections::btree_map::Entry;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_state::frame::context::ApplyContext;
+use janua_state::frame::event::{Detail, PendingEvent};
 use janua_state::frame::notice::Item;
 use janua_state::frame::view::View;
 use janua_state::identity::callbacks::Callbacks;
 use janua_state::identity::organizations::{Member, Withdrawal, credential_withdrawal};
+use janua_state::identity::preview::Consequences;
 use janua_state::identity::sessions::{EndReason, ProviderEnd};
 
 use crate::key::{OrganizationKey, ProviderKey, UserKey};
-use crate::{AccessKey, Authority, REVOKED};
+use crate::{AccessKey, AccessKeyId, Authority, KEY_ID, REVOKED};
 
 pub(crate) const CALLBACKS: Callbacks = Callbacks {
     erase_user: Some(|context, user| Ok(end_personal(context, user.profile.id, None)?)),
@@ -31,6 +33,7 @@ pub(crate) const CALLBACKS: Callbacks = Callbacks {
     assign_provider: Some(assign_provider),
     withdraw_credentials: Some(withdraw),
     list_credentials: Some(names),
+    describe_end: Some(describe_end),
     personal_key: Some(crate::verification::personal_key),
     ..Callbacks::NONE
 };
@@ -131,6 +134,28 @@ fn withdraw(
         }
     }
     Ok(true)
+}
+
+/// Adds the name of a revoked key to a preview.
+fn describe_end(
+    view: &View<'_>,
+    event: &PendingEvent,
+    found: &mut Consequences,
+) -> Result<(), StorageError> {
+    let id = event.details.iter().find_map(|(name, detail)| match detail {
+        Detail::Text(id) if name == KEY_ID.name => id.parse::<AccessKeyId>().ok(),
+        _ => None,
+    });
+    let Some(id) = id.filter(|_| event.event_type == REVOKED) else { return Ok(()) };
+    let hash = match (event.user, event.organization) {
+        (Some(user), _) => view.get::<UserKey>((user, id))?.map(|entry| entry.0),
+        (None, Some(owner)) => view.get::<OrganizationKey>((owner, id))?.map(|entry| entry.0),
+        (None, None) => None,
+    };
+    if let Some(hash) = hash {
+        found.access_keys.extend(view.get::<AccessKey>(hash)?.map(|key| key.name));
+    }
+    Ok(())
 }
 
 /// The names of the organization's keys that end with a member.

@@ -51,6 +51,11 @@ pub static CAPABILITY: Capability = Capability {
             Ok(scim::credential::withdraw_all(context, withdrawal, ended)?
                 && setup_links::credential::withdraw_all(context, withdrawal, ended)?)
         }),
+        describe_end: Some(|_, event, found| {
+            found.scim_tokens += u32::from(event.event_type == scim::TOKEN_REVOKED);
+            found.setup_links += u32::from(event.event_type == setup_links::SETUP_LINK_REVOKED);
+            Ok(())
+        }),
         is_provisioned: Some(scim::is_provisioned),
         list_failures: Some(scim::list_failures),
         directory_status: Some(scim::directory_status),

@@ -104,7 +104,7 @@ impl RoleInfo {
 }
 
 /// Returns the id of a role that can be changed.
-async fn custom(tenant: &TenantRef, id: RoleId) -> Result<CustomRoleId, RequestError> {
+pub async fn custom(tenant: &TenantRef, id: RoleId) -> Result<CustomRoleId, RequestError> {
     let message = match id {
         RoleId::Custom(id) => return Ok(id),
         RoleId::System(_) => "is a system role, which cannot be changed",
@@ -185,11 +185,7 @@ impl<'a> Roles<'a> {
         let view = self.tenant.view(&records);
         let mut names = Vec::new();
         for &id in ids {
-            if let RoleId::System(role) = id {
-                names.push((id, role.title().into()));
-            } else if let Some((name, _)) = view.role_content(organization, id)? {
-                names.push((id, name));
-            }
+            names.extend(view.role_name(organization, id)?.map(|name| (id, name)));
         }
         Ok(names)
     }

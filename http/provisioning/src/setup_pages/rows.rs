@@ -81,7 +81,9 @@ impl TestRow {
                 (fill(&t.test_accepted, "role", &names.join(", ")), String::new())
             }
             TestResult::AddressRejected => (t.test_address.clone(), String::new()),
-            TestResult::Failed(reason) => (t.test_failed.clone(), reason.clone()),
+            TestResult::Failed(reason) | TestResult::Refused(reason) => {
+                (t.test_failed.clone(), reason.clone())
+            }
         };
         Self {
             text: fill(&text, "email", email),

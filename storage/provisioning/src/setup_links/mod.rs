@@ -24,7 +24,7 @@ use janua_state::identity::authorship::Ending;
 use janua_state::identity::organizations;
 use janua_state::identity::organizations::{AUTHOR_ID, InvitationLimits, credential_withdrawal};
 use janua_state::identity::single_sign_on::{
-    CONNECTION_UPDATED, Connection, TestLogin, TestResult,
+    CONNECTION_UPDATED, Connection, TestLogin,
 };
 use serde::{Deserialize, Serialize};
 
@@ -249,7 +249,7 @@ impl Command for CompleteSetup {
         context.record(organizations::event(SETUP_COMPLETED, None, payload.organization));
         let Some(mut connection) = context.get::<Connection>(key)? else { return Ok(false) };
         let tests = context.list::<TestLogin>(key)?;
-        let has_succeeded = tests.iter().any(|test| matches!(test.result, TestResult::Accepted(_)));
+        let has_succeeded = tests.iter().any(|test| test.result.proves_connection());
         if !connection.is_enabled && has_succeeded && features.allows(Feature::Sso) {
             connection.is_enabled = true;
             connection.put(context)?;

@@ -14,11 +14,13 @@ use crate::frame::capability::registry;
 use crate::frame::command::ApplyError;
 use crate::frame::context::ApplyContext;
 use crate::frame::decision::{Decider, Occasion};
+use crate::frame::event::PendingEvent;
 use crate::frame::notice::Item;
 use crate::frame::view::View;
 use crate::identity::applications::{ApplicationRules, PersonalKey};
 use crate::identity::failures::DependencyFailure;
 use crate::identity::organizations::{DirectoryStatus, Member, Withdrawal};
+use crate::identity::preview::Consequences;
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{EndReason, Login, ProviderEnd, Session};
 use crate::identity::users::{LdapIdentity, User};
@@ -64,6 +66,8 @@ pub struct Callbacks {
     pub withdraw_credentials: Option<DisableAuthored>,
     /// Returns the names of the credentials that end with a member, for the page that removes the member.
     pub list_credentials: Option<ListCredentials>,
+    /// Adds the credential that an event reports as ended to a preview. It reads the records before the change.
+    pub describe_end: Option<DescribeEnd>,
     /// Lists the capability's dependencies that are in use and fail. It only reads, and never runs in `apply`.
     pub list_failures: Option<ListFailures>,
     /// Returns true if the directory of an organization has provisioned a user.
@@ -114,6 +118,7 @@ type ReadDirectoryStatus =
     fn(&View<'_>, OrganizationId, Timestamp) -> Result<DirectoryStatus, StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
 type ListCredentials = fn(&View<'_>, &Member) -> Result<Vec<String>, StorageError>;
+type DescribeEnd = fn(&View<'_>, &PendingEvent, &mut Consequences) -> Result<(), StorageError>;
 type ListFailures = fn(&View<'_>, Timestamp) -> Result<Vec<DependencyFailure>, StorageError>;
 type ObjectName = fn(&View<'_>, &str) -> Result<Option<String>, StorageError>;
 type DisableAuthored =
@@ -139,6 +144,7 @@ impl Callbacks {
         object_name: None,
         withdraw_credentials: None,
         list_credentials: None,
+        describe_end: None,
         list_failures: None,
         is_provisioned: None,
         is_ldap_enabled: None,
@@ -342,6 +348,15 @@ impl View<'_> {
             names.extend(callback(self, member)?);
         }
         Ok(names)
+    }
+
+    pub(crate) fn describe_end(
+        &self,
+        event: &PendingEvent,
+        found: &mut Consequences,
+    ) -> Result<(), StorageError> {
+        declared(|callbacks| callbacks.describe_end)
+            .try_for_each(|callback| callback(self, event, found))
     }
 
     /// True if an LDAP connection exists and is enabled.

@@ -27,8 +27,11 @@ use crate::identity::groups;
 use crate::identity::linked_accounts::{
     Identity, IdentityOwner, PendingTokens, ProviderTokens, adopt_permanent_id, answers_for,
 };
+use crate::identity::organizations::Member;
+use crate::identity::organizations::access::Authentication;
 use crate::identity::reset::Claimant;
-use crate::identity::sessions::{Login, Method, PendingAccount, ProviderEnd};
+use crate::identity::roles::RoleId;
+use crate::identity::sessions::{Login, LoginKind, Method, PendingAccount, ProviderEnd, refusals};
 use crate::identity::single_sign_on::Connection;
 use crate::identity::users::{AccountSource, Changes, NewUser, Status, User};
 use crate::identity::{email_verification, reset, single_sign_on, users};
@@ -127,6 +130,46 @@ impl Command for CompleteProviderLogin {
         user.save(context)?;
         Ok(outcome)
     }
+}
+
+/// Makes the changes of a login with a connection up to its session, and returns the roles of the member. The caller
+/// rolls them back.
+pub(super) fn roles_after_login(
+    context: &mut ApplyContext<'_, '_>,
+    account: &Account,
+    new_user: UserId,
+) -> Result<Vec<RoleId>, ApplyError> {
+    let pending =
+        PendingAccount { account: account.clone(), is_new_link: true, received: context.now };
+    let mut account = account.clone();
+    let (connection, found) = identify(context, &mut account, false)?;
+    let connection = connection.ok_or(Rejection::NotFound)?;
+    let user = match found {
+        Some(Match { mut user, is_new_link }) => {
+            require_active(context, &user)?;
+            if is_new_link {
+                reset::claim(context, &mut user, Claimant::Connection(connection.id))?;
+            }
+            user.save(context)?;
+            user
+        }
+        None => register(context, &account, new_user)?,
+    };
+    let organization = connection.organization;
+    let through = Some((organization, connection.id));
+    let (user, _) = pending.write(context, Some(connection), user, account)?;
+    user.save(context)?;
+
+    let view = context.view();
+    let id = user.profile.id;
+    let login = Authentication { user: id, methods: &[Method::Federated], connection: through };
+    let policy = view.login_policy()?;
+    let refusals = refusals(&view, &policy, &user, login, LoginKind::Ordinary, context.now)?;
+    if let Some(rejection) = refusals.into_iter().next() {
+        return Err(rejection.into());
+    }
+    let member = view.get::<Member>((organization, id))?.ok_or(Rejection::MembershipRequired)?;
+    Ok(view.effective_member(&member)?.roles().collect())
 }
 
 /// Writes the changes of a login that has begun at a provider.

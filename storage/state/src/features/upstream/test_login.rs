@@ -1,12 +1,13 @@
 //! The end of a flow that tests a connection.
 
-use janua_base::ids::ConnectionId;
+use janua_base::ids::{ConnectionId, UserId};
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use crate::features::upstream::FlowOutcome;
+use super::{FlowOutcome, login};
 use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
+use crate::frame::decision::{Decision, Decisions};
 use crate::frame::record::Record;
 use crate::frame::subject_index;
 use crate::frame::subject_index::Subject;
@@ -39,11 +40,13 @@ impl Command for RecordTestLogin {
             Ok(mut account) => {
                 Connection::clear_fault(context, id)?;
                 connection.check_address(context, &mut account)?;
-                let result = if account.email_verified {
+                let result = if !account.email_verified {
+                    TestResult::AddressRejected
+                } else if context.version()? < 4 {
                     let rules = RoleRules::of(&context.view(), organization)?;
                     TestResult::Accepted(rules.roles_of_login(&context.view(), &account.groups)?)
                 } else {
-                    TestResult::AddressRejected
+                    dry_run(context, &connection, &account)?
                 };
                 (account.email, result)
             }
@@ -62,5 +65,46 @@ impl Command for RecordTestLogin {
         }
         context.put::<TestLogin>(key, &test)?;
         Ok(FlowOutcome::Tested)
+    }
+}
+
+/// Runs the login of an account with a connection that may still be disabled, and undoes its changes.
+///
+/// Decision: a hook counts as allowing the registration. Calling it would report a user who does not arrive.
+fn dry_run(
+    context: &mut ApplyContext<'_, '_>,
+    connection: &Connection,
+    account: &Account,
+) -> Result<TestResult, ApplyError> {
+    let random = context.seed.first_chunk().copied().map_or(0, u128::from_be_bytes);
+    let new_user = UserId::new(context.now.unix_ms(), random);
+    let account = Account { provider: connection.id.to_string(), ..account.clone() };
+    let result = loop {
+        let savepoint = context.savepoint();
+        Connection { is_enabled: true, ..connection.clone() }.put(context)?;
+        let result = login::roles_after_login(context, &account, new_user);
+        context.roll_back(savepoint);
+        match result {
+            // There are at most two deciders, and each asks once.
+            Err(ApplyError::Rejected(Rejection::DecisionRequired(question)))
+                if context.decisions.obtained.iter().all(|(known, _)| *known != *question) =>
+            {
+                let allow = Decision::Allow { patch: None, allows_failure: true };
+                context.decisions.obtained.push((*question, allow));
+            }
+            result => break result,
+        }
+    };
+    context.login_attempt = None;
+    context.decisions = Decisions::default();
+    match result {
+        Ok(roles) => Ok(TestResult::Accepted(roles)),
+        Err(ApplyError::Rejected(rejection) | ApplyError::FailedAttempt(rejection)) => {
+            let email = account.email.as_deref();
+            let failure =
+                connection.describe_refusal(&context.view(), email, &rejection, context.now)?;
+            Ok(TestResult::Refused(failure.message))
+        }
+        Err(error) => Err(error),
     }
 }

@@ -336,6 +336,18 @@ impl View<'_> {
         Ok(id.is_system() || self.role_content(organization, id)?.is_some())
     }
 
+    /// The display name of a role; `None` if it was deleted.
+    pub fn role_name(
+        &self,
+        organization: OrganizationId,
+        id: RoleId,
+    ) -> Result<Option<String>, StorageError> {
+        Ok(match id {
+            RoleId::System(role) => Some(role.title().into()),
+            _ => self.role_content(organization, id)?.map(|(name, _)| name),
+        })
+    }
+
     /// The role itself, or `viewer` if it was deleted.
     pub fn role_or_viewer(
         &self,

@@ -54,7 +54,7 @@ impl Facts {
     }
 }
 
-/// The members who lose rights with the first entry of a mapping, unless their groups give these rights.
+/// The members who lose rights once groups decide for them, unless their groups give these rights.
 #[derive(Debug, Clone)]
 pub struct MembersAtRisk {
     /// The members that were found, those with the rarest roles first.
@@ -84,7 +84,7 @@ impl RoleRules {
         self.roles_of_directory_names(&BTreeSet::from_iter(names_of(group)))
     }
 
-    /// The roles of a user who would join by a login with these groups, the main one first.
+    /// The roles of a user who would join by a login with these groups, the main one first. Only data version 3 uses it.
     pub(crate) fn roles_of_login(
         &self,
         view: &View<'_>,
@@ -234,7 +234,7 @@ fn normalize(name: &str) -> String {
 }
 
 impl RoleRules {
-    /// Finds at most `max` members who have more than the default role, and for whom a first entry lets groups decide.
+    /// Finds at most `max` members who have more than the default role, and for whom groups do not decide yet, but will.
     pub fn members_at_risk(
         &self,
         view: &View<'_>,
@@ -264,6 +264,7 @@ impl RoleRules {
             if members.iter().all(|listed| listed.user != user)
                 && let Some(member) = view.get::<Member>((organization, user))?
                 && !member.is_owner()
+                && member.role_source == RoleSource::Manual
                 && self.read_facts(view, &member)?.is_covered()
             {
                 if members.len() == max {

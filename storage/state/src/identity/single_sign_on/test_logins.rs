@@ -30,12 +30,21 @@ pub struct TestLogin {
 /// Result of a test login. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TestResult {
-    /// The user could sign in, and would join with these roles.
+    /// The user could sign in, and would then have these roles.
     Accepted(Vec<RoleId>),
     /// The provider has sent no verified address of the organization's domains.
     AddressRejected,
     /// The provider did not confirm the login, or its response is invalid.
     Failed(String),
+    /// The connection works, but a rule would refuse this user. The text describes the rule.
+    Refused(String),
+}
+
+impl TestResult {
+    /// True if the provider has confirmed a user of the organization's domains.
+    pub fn proves_connection(&self) -> bool {
+        matches!(self, Self::Accepted(_) | Self::Refused(_))
+    }
 }
 
 impl Record for TestLogin {

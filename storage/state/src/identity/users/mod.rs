@@ -180,6 +180,19 @@ impl Command for DeleteOwnAccount {
         let user = confirmed_user(context, self.verified)?;
         // A new account with the same address would have no factor, but the same groups at a provider.
         context.require_recent_factor()?;
+        Self::delete(context, user)
+    }
+}
+
+impl DeleteOwnAccount {
+    /// Runs the command without the proof of identity, which a confirmation page does not have yet.
+    pub fn preview(context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.view().login_policy()?.account.require_deletable()?;
+        let user = context.user()?;
+        Self::delete(context, user)
+    }
+
+    fn delete(context: &mut ApplyContext<'_, '_>, user: User) -> Result<(), ApplyError> {
         context.view().require_no_directory(&user)?;
         organizations::require_other_owners(context, user.profile.id)?;
         erasure::delete(context, user)
