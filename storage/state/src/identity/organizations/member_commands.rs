@@ -178,6 +178,10 @@ impl Command for Transfer {
             Ok((user, _)) => Some(user),
             Err(_) => only_owner(context, id)?,
         };
+        let is_own = context.user_session().is_ok_and(|(user, _)| user == self.user);
+        if is_own && context.version()? >= 4 {
+            return Err(Rejection::TransferToSelf.into());
+        }
         let target = member(context, id, self.user)?;
         let account = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         // An organization whose only owner is suspended could not be managed.

@@ -124,10 +124,19 @@ impl Role {
         require_grantable(context, organization, [], &self.permissions)?;
         // A role that is older than a tenant role keeps its name.
         let before = context.get::<Self>((organization, self.id))?;
-        let is_taken = before.is_none_or(|before| !is_same_name(&before.name, &self.name))
+        let is_new_name = before.is_none_or(|before| !is_same_name(&before.name, &self.name));
+        let is_taken = is_new_name
             && context.list::<TenantRole>(())?.iter().any(|role| role.is_called(&self.name));
         if is_taken || SystemRole::reserves(&self.name) {
             return Err(Rejection::RoleNameReserved.into());
+        }
+        // Lists and invitations show only the name, so nobody could tell two such roles apart. An import
+        // keeps those that its source has, because members would otherwise lose a role.
+        if is_new_name && !context.is_import && context.version()? >= 4 {
+            let others = context.list::<Self>(organization)?;
+            if others.iter().any(|other| is_same_name(&other.name, &self.name)) {
+                return Err(Rejection::RoleNameTaken.into());
+            }
         }
         Ok(context.put::<Self>((organization, self.id), self)?)
     }
