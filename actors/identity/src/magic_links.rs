@@ -215,6 +215,11 @@ impl<'a> MagicLinks<'a> {
         }
     }
 
+    /// Rejects a link that was used or has expired. It stays valid otherwise.
+    pub async fn require_unused(self, token: &Secret) -> Result<(), RequestError> {
+        self.link_of(token).await.map(drop)
+    }
+
     /// Reads the payload of a link that is still valid. `apply` checks this again.
     async fn link_of(self, token: &Secret) -> Result<MagicLink, RequestError> {
         self.tenant.unused_token(&token.hash()).await

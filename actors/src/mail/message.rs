@@ -109,7 +109,9 @@ pub struct PostLoginRedirect {
     pub organization: Option<String>,
     /// Address on this server at which the login ends.
     pub return_to: Option<String>,
-    /// Request that waits at that address.
+    /// Hosted page that has asked for the login.
+    pub return_page: Option<String>,
+    /// Request that waits at `return_to`.
     pub pending: Option<String>,
     /// Tag of the language that the visitor has chosen.
     pub language: Option<String>,
@@ -136,6 +138,7 @@ impl PostLoginRedirect {
             ("code_challenge_method", method),
             ("organization", self.organization.clone()),
             ("return_to", self.return_to.clone()),
+            ("return_page", self.return_page.clone()),
             ("pending", self.pending.clone()),
             ("lang", self.language.clone()),
             ("browser", self.browser.clone()),

@@ -349,6 +349,11 @@ impl Runtime {
         &self.0.node
     }
 
+    /// Returns a key that all nodes share, for values that last minutes and belong to no tenant.
+    pub fn transient_key(&self, purpose: &str) -> Key {
+        self.node().cluster_key.derive(&format!("{purpose} of the cluster"))
+    }
+
     /// The clock of the node.
     pub fn clock(&self) -> &SharedClock {
         &self.0.node.clock

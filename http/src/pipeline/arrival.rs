@@ -2,7 +2,7 @@
 //! declared, and determines the host, the client's IP address and the deadline.
 
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use http::request::Parts;
 use http::{Extensions, Method};
@@ -67,6 +67,7 @@ pub(super) async fn receive(
             client: client_address::client(peer, &head.headers, trusted),
             request_id: request_id::of(&head.headers, || app.request_id()),
             operation: app.operation(),
+            form: OnceLock::new(),
             method: head.method,
             uri: head.uri,
             headers: head.headers.into(),

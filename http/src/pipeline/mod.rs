@@ -117,6 +117,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
                 return count::take_for_answer(app, endpoint, &cached, progress).map(|()| cached);
             }
             let uncached = Box::pin(async {
+                body::keep_form(request, endpoint, body).await;
                 // A failed authentication is counted too, so the next step reports it.
                 let identified = identify::caller(route, body, progress).await;
                 let counted = count::take(identified, body, progress, &mut findings).await?;

@@ -1,8 +1,9 @@
 //! Head of a request in the pipeline, received from a client or from another node.
 
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Uri};
 use janua_actors::request::context::Operation;
 
@@ -43,6 +44,8 @@ pub struct RequestHead {
     pub client: IpAddr,
     /// The id for logs and for `X-Request-ID`.
     pub request_id: HeaderValue,
+    /// The body of a form for a page, once it has been read. The response to an error keeps what the user has typed.
+    pub form: OnceLock<Bytes>,
     /// Cluster-wide unique id of the request, if there are several nodes.
     pub operation: Option<Operation>,
 }

@@ -42,6 +42,20 @@ pub(crate) async fn read<'a, B: Stream>(
     Ok(Ready { request, endpoint, call, body, payer })
 }
 
+/// Reads the form for a page before any step can refuse it, so that an ended session or a rate limit loses no input.
+pub(crate) async fn keep_form<B: Stream>(
+    request: &Incoming<'_>,
+    endpoint: &Endpoint,
+    body: &mut RequestBody<B>,
+) {
+    if endpoint.takes_body
+        && endpoint.protocol.serves_pages()
+        && let Ok(form) = Box::pin(peek(request, endpoint, body)).await
+    {
+        request.head.form.get_or_init(|| form);
+    }
+}
+
 /// Reads the body ahead of its step, for a request that names its caller or its counter there, or is forwarded. The body
 /// keeps its content or its fault for [`read`].
 pub(crate) async fn peek<B: Stream>(

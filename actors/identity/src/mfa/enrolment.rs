@@ -88,6 +88,15 @@ impl Mfa<'_> {
         self.describe_seed(self.decrypt_seed(seed).await?, email).await
     }
 
+    /// Returns the same forms for the [`Enrolment::secret`] that a client has kept.
+    pub async fn enrolment_of(
+        self,
+        secret: &Secret,
+        email: &str,
+    ) -> Result<Enrolment, RequestError> {
+        self.describe_seed(Seed::of_secret(secret)?, email).await
+    }
+
     pub(super) async fn describe_seed(
         self,
         seed: Seed,

@@ -136,7 +136,8 @@ pub(super) fn read_request(mut from: Bytes, buckets: &[&'static str]) -> Option<
     let progress = read_progress(&mut from, buckets)?;
     let sender_has_replica = from.try_get_u8().ok()? != 0;
     let headers = read_headers(&mut from)?.into();
-    let head = RequestHead { listener, method, uri, headers, client, request_id, operation };
+    let form = std::sync::OnceLock::new();
+    let head = RequestHead { listener, method, uri, headers, client, request_id, form, operation };
     let body = fault.map_or(Ok(from), Err);
     Some(Request { head, body, progress, sender_has_replica, reply_id })
 }

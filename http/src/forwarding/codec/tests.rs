@@ -17,6 +17,7 @@ fn head() -> RequestHead {
         headers: headers.into(),
         client: "2001:db8::7".parse().unwrap(),
         request_id: HeaderValue::from_static("req_1"),
+        form: Default::default(),
         operation: Some(Operation { node: 3, incarnation: 4, number: 5 }),
     }
 }
