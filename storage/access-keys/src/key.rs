@@ -9,6 +9,7 @@ use janua_state::frame::context::ApplyContext;
 use janua_state::frame::event::{EventType, PendingEvent};
 use janua_state::frame::permission::Permissions;
 use janua_state::frame::record::{Bound, Record, Restoration};
+use janua_state::frame::snapshot::Snapshot;
 use janua_state::frame::view::View;
 use janua_state::identity::roles::RoleId;
 use janua_state::identity::sessions::{Method, ProviderEnd};
@@ -257,5 +258,6 @@ impl AccessKey {
         let event = PendingEvent::new(event_type, self.authority.user());
         PendingEvent { organization: self.authority.organization(), ..event }
             .with(KEY_ID.name, self.id.to_string().as_str())
+            .with_snapshot(Snapshot::default().with("name", &self.name))
     }
 }

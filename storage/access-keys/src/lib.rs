@@ -17,6 +17,7 @@ pub use commands::{Create, NewSecret, Revoke, Rotate};
 use janua_state::frame::capability::{Capability, CommandType, RecordType};
 use janua_state::frame::event_type::{DetailType, EventType};
 use janua_state::frame::permission::{Permission, entry};
+use janua_state::identity::audit::OBJECT_NAME;
 pub use key::{AccessKey, Author, Authority, Owner};
 pub use settings::KeySettings;
 pub use verification::KeyRights;
@@ -67,13 +68,18 @@ const AUTHOR_ID: DetailType = DetailType::text(
     "usr_01jhmz5ajs9p9tbgc0n4d5x9xq",
 );
 
-const CREATED: EventType =
-    EventType::new("access_key.created", "Access key created").about(KEY_ID.name).with(&[KEY_ID]);
-const ROTATED: EventType =
-    EventType::new("access_key.rotated", "Access key rotated").about(KEY_ID.name).with(&[KEY_ID]);
+const CREATED: EventType = EventType::new("access_key.created", "Access key created")
+    .about(KEY_ID.name)
+    .with(&[KEY_ID])
+    .showing(OBJECT_NAME);
+const ROTATED: EventType = EventType::new("access_key.rotated", "Access key rotated")
+    .about(KEY_ID.name)
+    .with(&[KEY_ID])
+    .showing(OBJECT_NAME);
 const REVOKED: EventType = EventType::new("access_key.revoked", "Access key revoked")
     .about(KEY_ID.name)
-    .with(&[KEY_ID, AUTHOR_ID]);
+    .with(&[KEY_ID, AUTHOR_ID])
+    .showing(OBJECT_NAME);
 
 janua_base::declare_ids! {
     /// An access key.

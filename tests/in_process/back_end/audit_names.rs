@@ -67,6 +67,12 @@ async fn an_organization_learns_no_name_or_actor_beyond_its_members() {
     assert_eq!(find(json!({})).await["names"][&bob.id], "John (bob@example.com)");
 
     product.must(&format!("DELETE ~/members/{}", bob.id), Value::Null).await;
-    let names = json!({ &alice.id: "John (alice@example.com)", &product.acme: "Acme" });
+    let rename = json!({ "firstName": "Robert", "email": "bob@bank.example" });
+    product.must(&format!("PATCH /users/{}", bob.id), rename).await;
+    let names = json!({
+        &alice.id: "John (alice@example.com)",
+        &bob.id: "John (bob@example.com)",
+        &product.acme: "Acme",
+    });
     assert_eq!(find(json!({})).await["names"], names);
 }

@@ -3,7 +3,7 @@
 use http::Request;
 use janua_pages::texts::{Catalogue, placeholders};
 use janua_state::frame::event_type::{EventType, matches};
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 use serde_json::{Value, json};
 
 use super::{Product, data, register, text};
@@ -60,7 +60,7 @@ impl<'a> Reader<'a> {
     pub async fn post(&self, path: &str, fields: &str) -> TestResponse {
         let request = Request::post(path).header("cookie", &self.cookie);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        send(&self.product.server.app, request, &format!("formToken={FORM_TOKEN}&{fields}")).await
+        send(&self.product.server.app, request, &format!("formToken={}&{fields}", form_token(&self.cookie))).await
     }
 
     pub async fn export(&self, filter: &str) -> TestResponse {
@@ -195,10 +195,9 @@ async fn the_page_shows_no_more_than_the_api() {
     product.must(&format!("DELETE ~/members/{bob}"), Value::Null).await;
     let page = alice.open("").await;
     let file = alice.export("").await;
-    let removed =
-        format!("Former member ({bob}) was removed from the organization | Janua (system)");
-    assert_eq!(rows(&page)[0], removed);
-    assert!(!body(&page).contains("bob@") && !body(&file).contains("bob@"));
+    let removed = format!("{BOB} was removed from the organization");
+    assert_eq!(rows(&page)[0], format!("{removed} | Janua (system)"));
+    assert!(body(&file).contains(&removed));
     assert_eq!(alice.rows("person=bob@example.com").await.len(), 3);
     assert_eq!(alice.rows(&format!("person={bob}")).await.len(), 3);
     // The organization cannot confirm a guess of his next address.

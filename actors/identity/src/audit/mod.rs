@@ -2,6 +2,7 @@
 
 mod events;
 mod names;
+mod recorded_names;
 
 use std::cmp::Reverse;
 

@@ -6,17 +6,18 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use janua_actors::error::RequestError;
 use janua_base::error::StorageError;
-use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
+use janua_base::ids::{ApiKeyId, ConnectionId, OrganizationId, TenantNumber, UserId};
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::event::{ACTOR, Event};
 use janua_state::frame::view::View;
 use janua_state::identity::groups::{Group, GroupId, Scope};
 use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::roles::{CustomRoleId, Role, RoleId};
+use janua_state::identity::single_sign_on::Connection;
 use janua_state::identity::users::{Profile, User};
 use tokio::time::timeout;
 
-use super::Audit;
+use super::{Audit, recorded_names};
 
 /// Maximum time to read the names of administrators from shard 0.
 const ADMINISTRATORS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -35,11 +36,12 @@ const OBJECTS: [&str; 9] = [
 ];
 
 impl Audit<'_> {
-    /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
+    /// Returns the names for the ids in some events. Deleted users, API keys and organizations have none.
     ///
-    /// Invariant: if `reader` is an organization, it receives only its own name and those of its current
-    /// members, roles and groups. Otherwise its audit log would reveal the present name and email address of
-    /// a former member, or of the tenant's administrators.
+    /// Invariant: if `reader` is an organization, it receives the present names only of itself, of its members and
+    /// objects, and of the applications that its members use. Every other name comes from an event that it can read.
+    /// Otherwise its audit log would reveal the present name and email address of a former member, or of the tenant's
+    /// administrators.
     pub async fn names_in(
         self,
         events: &[(Event, bool)],
@@ -58,11 +60,24 @@ impl Audit<'_> {
             names.extend(name_of(&view, id, reader)?.map(|name| (id.clone(), name)));
         }
         if let Some(organization) = reader {
-            let objects = events.iter().flat_map(|(event, _)| roles_and_groups(event));
-            for id in objects.collect::<BTreeSet<_>>() {
-                let name = role_or_group_name(&view, id, organization)?;
-                names.extend(name.map(|name| (id.to_owned(), name)));
+            let mut unnamed = BTreeSet::new();
+            let objects = events.iter().flat_map(|(event, _)| objects_in(event));
+            for (kind, id) in objects.collect::<BTreeSet<_>>() {
+                if let Some(name) = present_name(&view, kind, id, organization)? {
+                    names.insert(id.to_owned(), name);
+                } else {
+                    unnamed.insert((kind, id));
+                }
             }
+            for id in ids.iter().filter(|id| !names.contains_key(*id)) {
+                // The events of a deleted user keep the name until the erasure reaches them.
+                if let Ok(user) = id.parse::<UserId>()
+                    && view.get::<User>(user)?.is_some()
+                {
+                    unnamed.insert((recorded_names::USER, id.as_str()));
+                }
+            }
+            names.extend(self.recorded_names(events, organization, unnamed).await?);
         } else {
             for (event, _) in events {
                 for id in OBJECTS.iter().filter_map(|detail| event.text(detail)) {
@@ -160,26 +175,49 @@ fn object_name(
     view.object_name(id)
 }
 
-/// Returns the ids of the roles and groups in an event. `granted` and `revoked` also list permissions.
-fn roles_and_groups(event: &Event) -> impl Iterator<Item = &str> {
-    let details = ["granted", "groupId", "previousRole", "revoked", "role", "roleId"];
-    details.into_iter().filter_map(|detail| event.text(detail)).flat_map(|ids| ids.split(','))
+/// Returns the ids of the objects in an event of an organization, each after its kind.
+fn objects_in(event: &Event) -> Vec<(&'static str, &str)> {
+    let mut objects = Vec::from_iter(recorded_names::object_of(event));
+    for detail in ["granted", "previousRole", "revoked", "role"] {
+        // `granted` and `revoked` also list permissions.
+        let ids = event.text(detail).unwrap_or_default().split(',');
+        let roles = ids.filter(|id| id.parse::<RoleId>().is_ok_and(|role| !role.is_system()));
+        objects.extend(roles.map(|id| ("roleId", id)));
+    }
+    objects
 }
 
-fn role_or_group_name(
+/// Returns the name that an object in the events of an organization has now.
+fn present_name(
     view: &View<'_>,
+    kind: &str,
     id: &str,
     organization: OrganizationId,
 ) -> Result<Option<String>, StorageError> {
+    if kind == "clientId" {
+        return view.object_name(id);
+    }
+    if let Ok(connection) = id.parse::<ConnectionId>() {
+        let connection = view.get::<Connection>((organization, connection))?;
+        return Ok(connection.as_ref().and_then(provider_host));
+    }
     if let Ok(group) = id.parse::<GroupId>() {
         let group = view.get::<Group>((Scope::Organization(organization), group))?;
         return Ok(group.map(|group| group.name));
     }
     Ok(match id.parse() {
         Ok(RoleId::Custom(role)) => view.get::<Role>((organization, role))?.map(|role| role.name),
-        Ok(RoleId::Tenant(key, _)) => view.tenant_role(key)?.map(|role| role.name),
+        // No organization can read the events of a tenant role, so a deleted one has only its key.
+        Ok(RoleId::Tenant(key, _)) => {
+            Some(view.tenant_role(key)?.map_or_else(|| key.as_str().to_owned(), |role| role.name))
+        }
         Ok(RoleId::System(_)) | Err(_) => None,
     })
+}
+
+fn provider_host(connection: &Connection) -> Option<String> {
+    let issuer = connection.oidc().map(|oidc| &oidc.issuer);
+    recorded_names::host(issuer.or(connection.metadata().map(|idp| &idp.sso_url))?)
 }
 
 fn account(
@@ -191,11 +229,16 @@ fn account(
     view.get::<Member>((organization, user))?.map_or(Ok(None), |member| view.account_of(&member))
 }
 
-/// Decision: the text always contains the login name. Users choose their full names, so one of them could
-/// otherwise appear as a colleague in the audit log.
 fn person(profile: &Profile) -> String {
-    match profile.full_name() {
-        name if name.trim().is_empty() => profile.login_name().into(),
-        name => format!("{name} ({})", profile.login_name()),
+    with_login_name(&profile.full_name(), profile.login_name())
+}
+
+/// Decision: the name of a person always contains the login name. Users choose their full names, so one of them could
+/// otherwise appear as a colleague in the audit log.
+pub(super) fn with_login_name(full_name: &str, login_name: &str) -> String {
+    if full_name.trim().is_empty() {
+        login_name.into()
+    } else {
+        format!("{full_name} ({login_name})")
     }
 }

@@ -3,6 +3,7 @@
 use janua_base::error::StorageError;
 use janua_state::frame::command::{ApplyError, Rejection};
 use janua_state::frame::context::ApplyContext;
+use janua_state::frame::snapshot::Snapshot;
 use janua_state::identity::groups::{
     Counter, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Group, GroupId, GroupSource,
     IndexedValues, Scope, admit, event, index,
@@ -136,6 +137,7 @@ pub(super) fn delete(
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
     context.delete::<Group>((scope, id));
     count(context, scope, -1)?;
-    context.record(event(scope, GROUP_DELETED, id));
+    let name = Snapshot::default().with("displayName", group.name);
+    context.record(event(scope, GROUP_DELETED, id).with_snapshot(name));
     GroupUpdate::start(context, scope, id)
 }

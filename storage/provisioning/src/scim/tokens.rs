@@ -162,14 +162,24 @@ impl Command for IssueToken {
         let current = CurrentScimToken { current: self.token, replaced, created };
         context.put::<CurrentScimToken>(organization, &current)?;
         DirectoryState::set_token_lost(context, organization, false)?;
-        record(context, organization);
+        record(context, organization, "issued")?;
         Ok(IssuedToken { created, replaced_until })
     }
 }
 
-fn record(context: &mut ApplyContext<'_, '_>, organization: OrganizationId) {
+/// Writes the event of a change. In data version 3, it is the same for both changes.
+fn record(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    change: &str,
+) -> Result<(), StorageError> {
     let updated = organizations::event(organizations::UPDATED, None, organization);
-    context.record(updated.with("fields", "scimToken"));
+    let mut updated = updated.with("fields", "scimToken");
+    if context.version()? >= 4 {
+        updated = updated.with("scimTokenChange", change);
+    }
+    context.record(updated);
+    Ok(())
 }
 
 impl Command for RevokeToken {
@@ -184,8 +194,7 @@ impl Command for RevokeToken {
         if !revoke_tokens(context, organization)? && !was_lost {
             return Err(Rejection::NotFound.into());
         }
-        record(context, organization);
-        Ok(())
+        Ok(record(context, organization, "revoked")?)
     }
 }
 

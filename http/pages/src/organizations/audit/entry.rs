@@ -36,7 +36,7 @@ pub(super) struct Part {
 }
 
 impl Entry {
-    /// Describes an event with the present names for its ids.
+    /// Describes an event with the names for its ids.
     pub fn new(
         event: &Event,
         is_verified: bool,
@@ -82,6 +82,12 @@ impl Values<'_> {
             "organization.role_mapping_changed" if !has("group") => &t.audit.default_role_changed,
             "organization.role_mapping_changed" if !has("role") => &t.audit.group_unmapped,
             "organization.updated" if self.details["fields"] == "logo" => &t.audit.logo_changed,
+            "organization.updated" if self.details["scimTokenChange"] == "issued" => {
+                &t.audit.scim_token_issued
+            }
+            "organization.updated" if self.details["scimTokenChange"] == "revoked" => {
+                &t.audit.organization_scim_token_revoked
+            }
             "user.updated" if self.details["fields"] == "avatar" => &t.audit.avatar_changed,
             "organization.domain_updated" if self.details["autoJoin"] == false => {
                 &t.audit.joining_ended
@@ -117,7 +123,8 @@ impl Values<'_> {
             ("role" | "previousRole" | "roleId" | "granted" | "revoked", Some(ids)) => {
                 ids.split(',').map(|id| self.role(id)).collect::<Vec<_>>().join(", ")
             }
-            ("groupId", Some(id)) => self.name(id).into(),
+            ("fields", names) => self.labels(names.unwrap_or_default()),
+            (_, Some(id)) if placeholder.ends_with("Id") => self.name(id).into(),
             (_, Some(text)) => text.into(),
             (_, None) => self.frame.t.audit.erased.clone(),
         }
@@ -140,7 +147,19 @@ impl Values<'_> {
         ["name", "id", "type"].into_iter().find_map(|field| self.details["target"][field].as_str())
     }
 
-    /// Returns the name for an id, or the id of a deleted object.
+    /// Lists the labels of changed fields. Several fields may have the same one.
+    fn labels(&self, fields: &str) -> String {
+        let mut labels = Vec::new();
+        for field in fields.split(',') {
+            let text = label(&self.frame.t, field);
+            if !labels.contains(&text) {
+                labels.push(text);
+            }
+        }
+        self.frame.branded(&labels.join(", "))
+    }
+
+    /// Returns the name for an id, or the id if no event has the name any longer.
     fn name<'s>(&'s self, id: &'s str) -> &'s str {
         self.names.get(id).map_or(id, String::as_str)
     }
@@ -166,7 +185,7 @@ impl Values<'_> {
         self.names.get(id).cloned().unwrap_or_else(former)
     }
 
-    /// Describes the detail `actor`. An organization learns no names of keys or administrators.
+    /// Describes the detail `actor`. An organization learns no names of API keys or administrators.
     fn actor(&self, actor: &str) -> String {
         let t = &self.frame.t.audit;
         match actor {
@@ -180,6 +199,44 @@ impl Values<'_> {
             }
             _ => actor.into(),
         }
+    }
+}
+
+/// Returns the label of a field of an organization or an account. A field of a hosted page has that of its input.
+fn label<'t>(t: &'t Texts, field: &str) -> &'t str {
+    match field {
+        "name" => &t.name,
+        "slug" => &t.audit.field_slug,
+        "domain" => &t.audit.field_domain,
+        "logo" => &t.logo,
+        "plan" => &t.audit.field_plan,
+        "subscriptionStatus" => &t.audit.field_subscription,
+        "storageQuota" => &t.audit.field_storage,
+        "features" => &t.audit.field_features,
+        "maxMembers" => &t.audit.field_max_members,
+        "scimToken" => &t.audit.field_scim_token,
+        "settings.allowedDomains" => &t.settings_domains,
+        "settings.ssoRequired" => &t.settings_sso,
+        "settings.ssoFallback" => &t.audit.field_sso_fallback,
+        "settings.mfaRequired" => &t.settings_mfa,
+        "settings.allowImpersonation" => &t.settings_impersonation,
+        "settings.sessionTimeout" => &t.settings_timeout,
+        "settings.allowedIpRanges" => &t.settings_ranges,
+        "firstName" => &t.first_name,
+        "lastName" => &t.last_name,
+        "avatar" => &t.avatar,
+        "locale" => &t.profile_locale,
+        "username" => &t.username,
+        "email" | "emailVerified" | "pendingEmail" => &t.email,
+        "phoneNumber" | "phoneVerified" => &t.phone,
+        "passkeys" => &t.passkeys_title,
+        "backupCodes" => &t.audit.field_backup_codes,
+        "devices" => &t.account_devices,
+        "status" | "suspension" | "lockedUntil" | "requiredActions" => &t.audit.field_status,
+        "scimAttributes" | "ldapConnectionId" => &t.audit.field_directory,
+        "externalId" => &t.audit.field_external_id,
+        // The data of the product, and the changes of a guest that the organization may not see.
+        _ => &t.audit.field_other,
     }
 }
 

@@ -24,6 +24,7 @@ use janua_base::ids::{EventId, TenantNumber, UserId};
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 pub use payload::{API_VERSION, to_json, to_payload};
+pub use resources::OBJECT_NAME;
 pub use retention::{Checkpoint, DEFAULT_RETENTION_DAYS};
 pub(crate) use retention::{Retention, configure as configure_retention};
 use serde::{Deserialize, Serialize};

@@ -36,6 +36,11 @@ pub(crate) const CONNECTION: SnapshotType = SnapshotType { read: connection, per
 pub(crate) const API_KEY: SnapshotType = SnapshotType { read: api_key, personal_data: None };
 pub(crate) const TENANT: SnapshotType = SnapshotType { read: tenant, personal_data: None };
 
+/// The fields that name an object, which the command adds to its event. The log of an organization needs them once the
+/// object is gone. They are erased with the event's user, because the name of a personal key may identify a person.
+pub const OBJECT_NAME: SnapshotType =
+    SnapshotType { read: object_name, personal_data: Some(PersonalData::OfUser) };
+
 /// Reads the resource that the type of an event declares.
 pub(super) fn read(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
     match event.event_type.snapshot {
@@ -47,6 +52,11 @@ pub(super) fn read(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Fou
 /// The id in the detail that identifies the object of an event.
 fn object_id<I: FromStr>(event: &PendingEvent) -> Option<I> {
     event.text(event.event_type.object)?.parse().ok()
+}
+
+/// Events of data version 3 have no such fields.
+fn object_name(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
+    Ok(if view.version()? < 4 { None } else { event.snapshot.clone() })
 }
 
 fn names(permissions: &Permissions) -> Vec<&str> {
@@ -264,7 +274,7 @@ fn connection(view: &View<'_>, event: &PendingEvent, _: Timestamp) -> Found {
 }
 
 /// The fields of both protocols. Those of the other one are null or empty.
-fn protocol(connection: &Connection) -> Snapshot {
+pub(crate) fn protocol(connection: &Connection) -> Snapshot {
     let oidc = connection.oidc();
     let saml = connection.saml();
     let idp = connection.metadata();

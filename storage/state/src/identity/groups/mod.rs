@@ -83,8 +83,10 @@ pub const GROUP_UPDATED: EventType =
         .with(GROUP_CHANGES)
         .showing(resources::GROUP);
 /// A group was deleted.
-pub const GROUP_DELETED: EventType =
-    EventType::new("group.deleted", "Group deleted").about("groupId").with(&[GROUP_ID]);
+pub const GROUP_DELETED: EventType = EventType::new("group.deleted", "Group deleted")
+    .about("groupId")
+    .with(&[GROUP_ID])
+    .showing(resources::OBJECT_NAME);
 
 impl Scope {
     /// Creates an event about a user or a group of the scope.

@@ -21,6 +21,7 @@ use super::{
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
+use crate::frame::snapshot::Snapshot;
 use crate::frame::view::View;
 use crate::identity::role_mapping::RoleRules;
 use crate::identity::roles::{Role, RoleId};
@@ -154,17 +155,32 @@ impl Member {
         self.delete(context)
     }
 
+    /// Returns the names under which the list of members shows the user. Data version 3 does not read them.
+    fn name_for_event(&self, view: &View<'_>) -> Result<Option<Snapshot>, StorageError> {
+        if view.version()? < 4 {
+            return Ok(None);
+        }
+        Ok(view.account_of(self)?.map(|User { profile, .. }| {
+            Snapshot::default()
+                .with("email", profile.email)
+                .with("firstName", profile.first_name)
+                .with("lastName", profile.last_name)
+                .with_optional("username", profile.username)
+        }))
+    }
+
     /// Ends the membership, also that of the last owner.
     pub(crate) fn end_regardless(
         &self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<(), ApplyError> {
         let has_origin = !context.view().is_hidden(self)?;
+        let snapshot = self.name_for_event(&context.view())?;
         removed_addresses::record(context, self)?;
         self.delete(context)?;
         self.retain_suspension(context)?;
         let removed = event(MEMBER_REMOVED, self.user, self.organization);
-        context.record(PendingEvent { has_origin, ..removed });
+        context.record(PendingEvent { has_origin, snapshot, ..removed });
         if let Some(user) = context.get::<User>(self.user)? {
             // The member may have moved to an invited address. The organization does not learn that of a hidden one.
             if has_origin

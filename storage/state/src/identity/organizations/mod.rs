@@ -148,7 +148,14 @@ pub const CREATED: EventType = EventType::new("organization.created", "Organizat
 /// An organization was changed.
 pub const UPDATED: EventType = EventType::new("organization.updated", "Organization changed")
     .about("organizationId")
-    .with(&[FIELDS])
+    .with(&[
+        FIELDS,
+        DetailType::text(
+            "scimTokenChange",
+            "`issued` or `revoked`, if `fields` is `scimToken`",
+            "issued",
+        ),
+    ])
     .showing(resources::ORGANIZATION);
 /// An organization was deleted.
 pub const DELETED: EventType =
@@ -163,7 +170,8 @@ pub const MEMBER_ADDED: EventType =
         .showing(resources::MEMBER);
 /// A user is no longer a member.
 pub const MEMBER_REMOVED: EventType =
-    EventType::new("organization.member_removed", "Member removed from organization");
+    EventType::new("organization.member_removed", "Member removed from organization")
+        .showing(resources::OBJECT_NAME);
 /// The directory of an organization has suspended a member.
 pub const MEMBER_SUSPENDED: EventType =
     EventType::new("organization.member_suspended", "Member suspended by the directory")

@@ -10,9 +10,10 @@ use super::{
 };
 use crate::frame::command::{ApplyError, Class, Command, Rejection};
 use crate::frame::context::ApplyContext;
-use crate::frame::event::EventType;
+use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::job::Job;
 use crate::frame::permission::Permissions;
+use crate::frame::snapshot::Snapshot;
 use crate::identity::organizations::{self, Member, RoleHolder, SetRole};
 
 /// Maximum number of custom roles of an organization.
@@ -159,8 +160,11 @@ pub(super) fn record(
     organization: OrganizationId,
     role: CustomRoleId,
 ) {
-    let event = organizations::event(event_type, None, organization);
-    context.record(event.with("roleId", role.to_string().as_str()));
+    context.record(event(event_type, organization, role));
+}
+
+fn event(event_type: EventType, organization: OrganizationId, role: CustomRoleId) -> PendingEvent {
+    organizations::event(event_type, None, organization).with("roleId", role.to_string().as_str())
 }
 
 /// Reads a role that exists.
@@ -211,7 +215,8 @@ impl Command for DeleteRole {
             require_grantable(context, organization, [RoleId::VIEWER], &Permissions::default())?;
         }
         context.delete::<Role>((organization, self.id));
-        record(context, DELETED, organization, self.id);
+        let name = Snapshot::default().with("name", role.name);
+        context.record(event(DELETED, organization, self.id).with_snapshot(name));
         organizations::credential_withdrawal::after_role_change(context, organization)?;
         Ok(context.queue_job(&DeletedRole { organization, id: RoleId::Custom(self.id) })?)
     }

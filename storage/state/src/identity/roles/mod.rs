@@ -128,5 +128,7 @@ pub const UPDATED: EventType = EventType::new("role.updated", "Role updated")
     .with(&[ROLE_ID])
     .showing(audit::resources::ROLE);
 /// A role was deleted.
-pub const DELETED: EventType =
-    EventType::new("role.deleted", "Role deleted").about("roleId").with(&[ROLE_ID]);
+pub const DELETED: EventType = EventType::new("role.deleted", "Role deleted")
+    .about("roleId")
+    .with(&[ROLE_ID])
+    .showing(audit::OBJECT_NAME);

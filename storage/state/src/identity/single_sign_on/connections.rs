@@ -20,6 +20,7 @@ use crate::frame::event::{EventType, PendingEvent};
 use crate::frame::feature_set::Feature;
 use crate::frame::notice::Item;
 use crate::frame::view::View;
+use crate::identity::audit::resources;
 use crate::identity::authorship::Ending;
 use crate::identity::organizations::{self, Member, Withdrawal};
 use crate::identity::reset::Claimant;
@@ -214,7 +215,8 @@ impl Command for DeleteConnection {
             organizations::end_sso_fallback(context, connection.organization)?;
         }
         TestLogin::forget(context, &connection)?;
-        context.record(connection.event(CONNECTION_DELETED));
+        let provider = resources::protocol(&connection);
+        context.record(connection.event(CONNECTION_DELETED).with_snapshot(provider));
         Ok(())
     }
 }

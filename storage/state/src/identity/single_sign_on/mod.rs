@@ -91,7 +91,8 @@ pub const CONNECTION_UPDATED: EventType =
 pub const CONNECTION_DELETED: EventType =
     EventType::new("organization.connection_deleted", "Connection to an identity provider deleted")
         .about("connectionId")
-        .with(&[CONNECTION_ID]);
+        .with(&[CONNECTION_ID])
+        .showing(resources::OBJECT_NAME);
 /// The last certificate of a SAML connection expires within 30 or 7 days.
 pub const CONNECTION_EXPIRING: EventType = EventType::new(
     "organization.connection_expiring",
