@@ -17,7 +17,7 @@ use utoipa::openapi::schema::{SchemaType, Type};
 
 use crate::call::Call;
 use crate::error::{Detail, Error};
-use crate::types::fields::{FieldValue, Time, string};
+use crate::types::fields::{Email, FieldValue, Time, string};
 use crate::types::pagination::{ListId, PageInfo};
 
 /// Maximum number of the product's types in one query. Each has its own index to read.
@@ -26,9 +26,9 @@ const MAX_PRODUCT_TYPES: usize = 100;
 /// Regular expression for the name of an event of the product.
 pub const PRODUCT_NAME: &str = r"app\.[a-z0-9_.]{1,100}";
 
-/// Conditions that events must meet, all together.
+/// Conditions that events must meet, all together. An unknown one is rejected, because ignoring it would list all events.
 #[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
+#[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 #[schema(examples(json!({ "eventType": "user.created", "startDate": "2025-01-01T00:00:00Z" })))]
 pub struct AuditQuery {
     /// Earliest time, inclusive.
@@ -45,6 +45,9 @@ pub struct AuditQuery {
     #[garde(length(max = 100))]
     #[schema(max_length = 100, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     pub user_id: Option<String>,
+    /// An email address. It finds the events of its account, and those without a user, such as failed logins and invitations.
+    #[garde(dive)]
+    email: Option<Email>,
     /// The party that has caused the events, as `details.actor` names it.
     #[garde(length(max = 100))]
     #[schema(max_length = 100, example = "key_01jhmz5ajs9p9tbgc0n4d5x9xq")]
@@ -71,7 +74,8 @@ impl AuditQuery {
     /// Returns the list that the query reads, and the requested page.
     pub fn page(&self, call: &Call) -> Result<(ListId, PageRequest), Error> {
         let Self { start_date, end_date, event_type, user_id, actor, organization_id, .. } = self;
-        let conditions = (start_date, end_date, event_type, user_id, actor, organization_id);
+        let conditions =
+            (start_date, end_date, event_type, user_id, actor, organization_id, &self.email);
         let list = ListId::new(call, "events", &conditions);
         let request = PageRequest {
             cursor: self.cursor.as_deref().map(|text| list.parse_cursor(text)).transpose()?,
@@ -94,7 +98,8 @@ impl AuditQuery {
         let organization = selected.or(organization);
         let from = self.start_date.value()?;
         let to = self.end_date.value()?;
-        Ok(Some(EventFilter { user, actor: self.actor, types, organization, from, to }))
+        let email = self.email.value()?.map(|email| email.as_str().to_owned());
+        Ok(Some(EventFilter { user, actor: self.actor, email, types, organization, from, to }))
     }
 }
 
@@ -103,7 +108,7 @@ impl AuditQuery {
 pub struct AuditEvents {
     /// Matching events on this page, newest first.
     pub events: Vec<AuditEvent>,
-    /// Present names of the users, actors and organizations of these events, by id. Deleted ones are absent.
+    /// Names of the users, actors, organizations and objects of these events, by id. Deleted users are absent.
     #[schema(example = json!({ "org_01jhmz5ajs9p9tbgc0n4d5x9xq": "Acme" }))]
     pub names: BTreeMap<String, String>,
     #[serde(flatten)]

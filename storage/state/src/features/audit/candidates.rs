@@ -10,10 +10,18 @@ use crate::frame::event_type::{OF_PRODUCT, PRODUCT_PREFIX};
 use crate::frame::view::View;
 use crate::identity::audit::index::{Criterion, EventList, first_position};
 
+/// The sequences at the positions of a part.
+enum Source<'v> {
+    /// The whole log, whose positions are sequences.
+    Log,
+    List(EventList<'v>),
+    /// Ascending sequences from the index of addresses, which has no positions.
+    Read(Vec<u64>),
+}
+
 /// A part of an index, or of the whole log.
 struct Part<'v> {
-    /// `None` for the whole log, whose positions are sequences.
-    list: Option<EventList<'v>>,
+    source: Source<'v>,
     positions: Range<u64>,
     /// The sequence at the last position, if it was read.
     newest: Option<u64>,
@@ -28,7 +36,32 @@ impl<'v> Part<'v> {
         let list = EventList::open(view, criterion)?;
         let first = list.position_after(sequences.start.saturating_sub(1))?;
         let end = list.position_after(sequences.end.saturating_sub(1))?.max(first);
-        Ok(Self { list: Some(list), positions: first..end, newest: None })
+        Ok(Self { source: Source::List(list), positions: first..end, newest: None })
+    }
+
+    /// The events that contain an address, and for a reader of the whole log those of its account. No event is in both.
+    fn of_address(
+        view: View<'v>,
+        email: &str,
+        includes_account: bool,
+        sequences: &Range<u64>,
+    ) -> Result<Vec<Self>, StorageError> {
+        let mut found = view.sequences_with_address_in(email, sequences)?;
+        let mut parts = Vec::new();
+        if includes_account && let Some(user) = view.user_by_email(email)? {
+            let of_user = || Self::of(view, Criterion::User(user.profile.id), sequences);
+            let mut listed = of_user()?;
+            for sequence in std::mem::take(&mut found).into_iter().rev() {
+                if !listed.descend_to(sequence)? {
+                    found.push(sequence);
+                }
+            }
+            found.reverse();
+            parts.push(of_user()?);
+        }
+        let positions = 0..found.len() as u64;
+        parts.push(Self { source: Source::Read(found), positions, newest: None });
+        Ok(parts)
     }
 
     fn count(&self) -> u64 {
@@ -42,7 +75,13 @@ impl<'v> Part<'v> {
             return Ok(None);
         }
         let position = self.positions.end - count.min(self.count());
-        self.list.as_ref().map_or(Ok(Some(position)), |list| list.sequence(position))
+        match &self.source {
+            Source::Log => Ok(Some(position)),
+            Source::List(list) => list.sequence(position),
+            Source::Read(sequences) => {
+                Ok(usize::try_from(position).ok().and_then(|at| sequences.get(at)).copied())
+            }
+        }
     }
 
     /// Reads the last sequence.
@@ -84,6 +123,8 @@ pub(super) struct Candidates<'v> {
     parts: Vec<Part<'v>>,
     /// The lists of each further condition.
     others: Vec<Vec<Part<'v>>>,
+    /// True if one condition is an address, which the event alone does not decide.
+    has_address: bool,
     /// True if the lists decide all conditions, so that every candidate meets them.
     pub is_indexed: bool,
 }
@@ -112,17 +153,22 @@ impl<'v> Candidates<'v> {
             types.into_iter().map(Criterion::Type).collect(),
         ];
         conditions.retain(|criteria| !criteria.is_empty());
-        // An organization does not see the actors of its guests' events.
-        let hides_actors = filter.actor.is_some() && filter.organization.is_some();
+        // An organization does not see the details of its guests' events.
+        let needs_details = filter.actor.is_some() || filter.email.is_some();
+        let hides_details = needs_details && filter.organization.is_some();
         let mut others = Vec::new();
+        if let Some(email) = &filter.email {
+            others.push(Part::of_address(view, email, filter.organization.is_none(), &sequences)?);
+        }
         for criteria in conditions {
             let parts = criteria.into_iter().map(|one| Part::of(view, one, &sequences));
             others.push(parts.collect::<Result<Vec<_>, _>>()?);
         }
         others.sort_by_key(|parts| Reverse(parts.iter().map(Part::count).sum::<u64>()));
-        let whole_log = Part { list: None, positions: sequences, newest: None };
+        let whole_log = Part { source: Source::Log, positions: sequences, newest: None };
         let parts = others.pop().unwrap_or_else(|| vec![whole_log]);
-        Ok(Self { parts, others, is_indexed: has_exact_lists && !hides_actors })
+        let is_indexed = has_exact_lists && !hides_details;
+        Ok(Self { parts, others, has_address: filter.email.is_some(), is_indexed })
     }
 
     /// True if [`Self::count`] is the number of events that meet all conditions.
@@ -154,6 +200,11 @@ impl<'v> Candidates<'v> {
             }
         }
         Ok(None)
+    }
+
+    /// Removes and returns the highest sequence whose event [`EventFilter::matches`] has to check.
+    pub fn pop_to_read(&mut self) -> Result<Option<u64>, StorageError> {
+        if self.has_address { self.pop_common() } else { self.pop() }
     }
 
     fn is_in_others(&mut self, sequence: u64) -> Result<bool, StorageError> {

@@ -23,6 +23,11 @@ pub struct EventFilter {
     pub user: Option<UserId>,
     /// The party that has caused the events, as their detail `actor` names it.
     pub actor: Option<String>,
+    /// A normalized email address that the events contain, or whose present account they are about.
+    ///
+    /// Invariant: an organization finds only the events in which it can read the address. Otherwise it could test
+    /// guesses of the address that a former member has now.
+    pub email: Option<String>,
     /// The audit names of the types, or patterns over those of the product; any type if there are none.
     pub types: Vec<String>,
     /// The organization that reads the events. They have the form in which it may.
@@ -47,18 +52,22 @@ pub struct EventBatch {
 }
 
 impl EventFilter {
-    /// True if an event meets the conditions, apart from the time.
+    /// True if an event meets the conditions, apart from the time and the address, which only the index decides.
     pub fn matches(&self, event: &Event) -> bool {
         self.user.is_none_or(|user| event.user == Some(user))
             && event.is_visible_to(self.organization)
             && (self.actor.is_none() || self.shown_actor(event) == self.actor.as_deref())
+            && (self.email.is_none() || !self.hides_details(event))
             && (self.types.is_empty() || self.types.iter().any(|one| matches(one, &event.name)))
     }
 
     /// The actor of an event, unless the reader may not see it.
     fn shown_actor<'e>(&self, event: &'e Event) -> Option<&'e str> {
-        let is_guest = |id| event.audience.contains(&(id, Visibility::Guest));
-        event.text(ACTOR).filter(|_| !self.organization.is_some_and(is_guest))
+        event.text(ACTOR).filter(|_| !self.hides_details(event))
+    }
+
+    fn hides_details(&self, event: &Event) -> bool {
+        self.organization.is_some_and(|id| event.audience.contains(&(id, Visibility::Guest)))
     }
 }
 
@@ -106,7 +115,7 @@ impl View<'_> {
             page_of_sequences(candidates, request)?.try_filter_map(matching)?
         } else {
             let mut page = PageBuilder::new(request, MAX_RECORDS_READ);
-            while let Some(sequence) = candidates.pop()? {
+            while let Some(sequence) = candidates.pop_to_read()? {
                 if page.add(&sequence.to_be_bytes(), matching(sequence)?).is_break() {
                     break;
                 }
@@ -123,7 +132,7 @@ impl View<'_> {
     pub fn last_event(&self, filter: &EventFilter) -> Result<Option<Event>, StorageError> {
         let mut candidates = Candidates::of(*self, filter, self.sequences_between(None, None)?)?;
         for _ in 0..INSPECTED {
-            let Some(sequence) = candidates.pop()? else { break };
+            let Some(sequence) = candidates.pop_to_read()? else { break };
             if let Some(event) = self.get::<Event>(sequence)?.filter(|one| filter.matches(one)) {
                 return Ok(event.shown_to(filter.organization));
             }

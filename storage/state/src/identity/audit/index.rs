@@ -1,5 +1,5 @@
 //! Indexes of events. For each user, actor, type and organization there is a numbered list of events. A page of results and the
-//! number of results therefore cost the same in a short and in a long log. Addresses have a plain index for the erasure.
+//! number of results therefore cost the same in a short and in a long log. Addresses have a plain index.
 //!
 //! The indexes change in the log entry that writes or removes an event.
 //!
@@ -8,7 +8,7 @@
 //! of many users.
 
 use std::cell::RefCell;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
@@ -358,6 +358,24 @@ impl View<'_> {
         let first = list.position_after(after)?;
         let last = list.bounds.end.min(first.saturating_add(max as u64));
         (first..last).filter_map(|position| list.sequence(position).transpose()).collect()
+    }
+
+    /// The sequences in a range of the events that contain an address, in ascending order.
+    pub(crate) fn sequences_with_address_in(
+        &self,
+        address: &str,
+        range: &Range<u64>,
+    ) -> Result<Vec<u64>, StorageError> {
+        let key = digest(address);
+        let mut found = Vec::new();
+        self.scan(key, Some((key, range.start.saturating_sub(1))), |AddressEntry(sequence)| {
+            if sequence >= range.end {
+                return ControlFlow::Break(());
+            }
+            found.push(sequence);
+            ControlFlow::Continue(())
+        })?;
+        Ok(found)
     }
 
     /// The sequences of the first events that contain an address after a sequence.
