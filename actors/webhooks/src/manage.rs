@@ -227,6 +227,7 @@ impl Webhooks {
             attempts: 1,
             state: if is_success { DeliveryState::Delivered } else { DeliveryState::Dead },
             holds_since: None,
+            earlier_attempts: 0,
             last_attempt,
         };
         self.report((webhook.organization, id), None, vec![delivery.clone()]);

@@ -196,6 +196,7 @@ impl Progress {
             attempts: 0,
             state: DeliveryState::Delivered,
             holds_since: Some(due),
+            earlier_attempts: 0,
             last_attempt: attempt,
         }
     }
@@ -285,6 +286,7 @@ mod tests {
             last_attempt: attempt(NOW, 500),
             state: DeliveryState::Delivered,
             holds_since: Some(NOW),
+            earlier_attempts: 0,
         }
     }
 

@@ -86,7 +86,7 @@ impl Reports {
         while !rest.is_empty() && shard.is_leader() {
             let some = &rest[..rest.len().min(AT_ONCE)];
             let command = ReportDeliveries { reports: some.to_vec() };
-            let handled = match node.propose_to_shard(shard, &command).await {
+            let handled = match node.propose_as_leader(shard, &command).await {
                 Ok(recorded) => recorded as usize,
                 Err(error) => {
                     tracing::debug!(shard = %shard.id(), %error, "the progress of webhooks was not recorded");

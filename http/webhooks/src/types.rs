@@ -245,7 +245,7 @@ pub struct Delivery {
     event_type: String,
     /// State of the delivery: `delivered`, `retrying`, or `dead` after the last attempt has failed.
     status: DeliveryStatus,
-    /// Number of attempts so far.
+    /// Number of attempts so far, also those before a redelivery.
     #[schema(example = 1)]
     attempts: u32,
     /// Time of the last attempt.
@@ -340,7 +340,7 @@ impl From<(records::Delivery, Option<Value>)> for Delivery {
             event_id: delivery.event.to_string(),
             event_type: delivery.event_type,
             status,
-            attempts: delivery.attempts,
+            attempts: delivery.earlier_attempts.saturating_add(delivery.attempts),
             attempted_at: attempt.at,
             next_attempt_at,
             duration: attempt.duration_ms,

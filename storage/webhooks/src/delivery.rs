@@ -1,5 +1,6 @@
 //! Deliveries: the cursor of a webhook, the records of failed deliveries, and the log of the last ones.
 
+use janua_base::codec::Since;
 use janua_base::error::StorageError;
 use janua_base::ids::EventId;
 use janua_base::timestamp::Timestamp;
@@ -78,12 +79,15 @@ pub struct Delivery {
     pub event: EventId,
     /// Name of its type in webhooks.
     pub event_type: String,
-    /// The number of attempts so far.
+    /// The number of attempts since the event became due or was redelivered. It selects the next pause.
     pub attempts: u32,
     pub last_attempt: Attempt,
     pub state: DeliveryState,
     /// Start of the time in which later events wait behind it; `None` if they never do.
     pub holds_since: Option<Timestamp>,
+    /// The number of attempts before the last redelivery.
+    #[serde(with = "Since::<4>")]
+    pub earlier_attempts: u32,
 }
 
 impl Delivery {
@@ -290,6 +294,9 @@ impl Command for Redeliver {
             known.into_iter().find(|known| known.id == self.delivery && known.sequence > 0);
         let mut delivery = delivery.ok_or(Rejection::NotFound)?;
         delivery.state = DeliveryState::Retrying { next: context.now };
+        if context.version()? >= 4 {
+            delivery.earlier_attempts = delivery.earlier_attempts.saturating_add(delivery.attempts);
+        }
         (delivery.attempts, delivery.holds_since) = (0, None);
         if let Some(DeliveryLog(mut log)) = context.get::<DeliveryLog>(webhook.id)? {
             log.retain(|logged| logged.id != delivery.id);

@@ -49,6 +49,7 @@ fn delivery(number: u8, at: Timestamp, state: DeliveryState) -> Delivery {
         },
         state,
         holds_since: None,
+        earlier_attempts: 0,
     }
 }
 
@@ -210,6 +211,7 @@ fn a_dead_delivery_can_be_sent_again_and_holds_nothing_up() {
     let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
     assert_eq!(failed[0].state, DeliveryState::Retrying { next: world.now });
     assert_eq!((failed[0].attempts, failed[0].holds_since), (0, None));
+    assert_eq!(failed[0].earlier_attempts, 1);
     let unknown = again(DeliveryId::new(1, 99));
     assert_eq!(world.propose(unknown), Err(Rejection::NotFound));
 }
