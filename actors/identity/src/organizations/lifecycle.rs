@@ -15,9 +15,6 @@ use unicode_normalization::UnicodeNormalization;
 use super::{OrganizationInfo, Organizations};
 use crate::pictures::Pictures;
 
-/// Status of its subscription until a server changes it.
-const SUBSCRIPTION_STATUS: &str = "active";
-
 /// Completes the values of a new organization. `max_members` is the default of the tenant.
 pub(crate) fn with_defaults(
     new: Changes,
@@ -33,7 +30,9 @@ pub(crate) fn with_defaults(
         domain: new.domain.flatten(),
         logo: new.logo.flatten(),
         plan: new.plan.unwrap_or_else(|| Organization::DEFAULT_PLAN.into()),
-        subscription_status: new.subscription_status.unwrap_or(SUBSCRIPTION_STATUS.into()),
+        subscription_status: new
+            .subscription_status
+            .unwrap_or_else(|| Organization::DEFAULT_SUBSCRIPTION_STATUS.into()),
         storage_quota: new.storage_quota.flatten(),
         external_id: new.external_id.flatten(),
         metadata: new.metadata.unwrap_or_else(|| "{}".into()),

@@ -7,7 +7,7 @@ use janua_http::types::fields::{
     self, Domain, Domains, ExternalId, Features, FieldValue, IpRanges, Metadata, Name, PictureUrl,
     RequiredName, Slug,
 };
-use janua_state::identity::organizations::{Changes, SettingsChanges};
+use janua_state::identity::organizations::{Changes, Organization, SettingsChanges};
 use janua_state::space::MAX_QUOTA;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -88,12 +88,14 @@ pub struct UpdateOrganizationRequest {
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     settings: Option<SettingsRequest>,
-    /// Name of the subscription plan. It is ignored unless a server sends it.
+    /// Name of the subscription plan; `null` restores `free`. It is ignored unless a server sends it.
+    #[serde(default, deserialize_with = "json::nullable")]
     #[garde(dive)]
-    plan: Option<Name>,
-    /// Status of the subscription. It is ignored unless a server sends it.
+    plan: Option<Option<Name>>,
+    /// Status of the subscription; `null` restores `active`. It is ignored unless a server sends it.
+    #[serde(default, deserialize_with = "json::nullable")]
     #[garde(dive)]
-    subscription_status: Option<Name>,
+    subscription_status: Option<Option<Name>>,
     /// Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(max = MAX_QUOTA))))]
@@ -210,8 +212,9 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             slug: body.slug.value()?,
             domain: body.domain.value()?,
             logo: body.logo.value()?,
-            plan: body.plan.value()?,
-            subscription_status: body.subscription_status.value()?,
+            plan: body.plan.value()?.map(or_default(Organization::DEFAULT_PLAN)),
+            subscription_status: (body.subscription_status.value()?)
+                .map(or_default(Organization::DEFAULT_SUBSCRIPTION_STATUS)),
             storage_quota: body.storage_quota,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
@@ -220,4 +223,8 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             settings: body.settings.unwrap_or_default().try_into()?,
         })
     }
+}
+
+fn or_default(default: &'static str) -> impl Fn(Option<String>) -> String {
+    move |value| value.unwrap_or_else(|| default.into())
 }

@@ -85,7 +85,7 @@ async fn update(
         permission: addressed(&call)?,
         name: body.name.value()?,
         description: body.description,
-        category: body.category.value()?,
+        category: body.category.value()?.map(or_default_category),
         roles: body.roles.value()?,
     };
     let managed_by =
@@ -97,6 +97,10 @@ async fn update(
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     call.propose(DeletePermission { permission: addressed(&call)? }).await?;
     Ok(Done("Permission deleted successfully"))
+}
+
+fn or_default_category(category: Option<String>) -> String {
+    category.unwrap_or_else(|| PermissionDefinition::DEFAULT_CATEGORY.into())
 }
 
 /// Returns the permission in the path.
@@ -138,10 +142,7 @@ impl DefinePermissionRequest {
             permission: self.id.value()?,
             name: self.name.value()?,
             description: self.description.unwrap_or_default(),
-            category: self
-                .category
-                .value()?
-                .unwrap_or_else(|| PermissionDefinition::DEFAULT_CATEGORY.into()),
+            category: or_default_category(self.category.value()?),
             roles: self.roles.value()?.unwrap_or_else(|| vec![SystemRole::Admin]),
         })
     }
@@ -160,9 +161,10 @@ pub struct UpdatePermissionRequest {
     #[garde(length(chars, max = 500))]
     #[schema(max_length = 500, example = "View the projects of an organization")]
     description: Option<String>,
-    /// New group in which the permission is listed.
+    /// New group in which the permission is listed; `null` restores `Application`.
+    #[serde(deserialize_with = "json::nullable")]
     #[garde(dive)]
-    category: Option<Name>,
+    category: Option<Option<Name>>,
     /// System roles that have the permission, with the higher ones; at least one.
     #[garde(dive)]
     roles: Option<SystemRoles>,

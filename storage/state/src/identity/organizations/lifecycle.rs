@@ -227,6 +227,9 @@ impl Organization {
     /// The plan of an organization that was created without one.
     pub const DEFAULT_PLAN: &str = "free";
 
+    /// The status of its subscription until a server sets another one.
+    pub const DEFAULT_SUBSCRIPTION_STATUS: &str = "active";
+
     /// Maximum length of a slug to which a suffix can be added.
     pub const MAX_SLUG_STEM: usize = 56;
 
