@@ -333,7 +333,8 @@ impl From<HashingError> for RequestError {
 
 impl From<DnsError> for RequestError {
     fn from(error: DnsError) -> Self {
-        Self::unavailable(error.to_string())
+        tracing::info!(%error, "a name server has failed");
+        Rejection::NameServerFailed.into()
     }
 }
 

@@ -298,7 +298,7 @@ catalogue! {
     ServiceUnavailable(
         Stale, WidensAccess, AlreadyExists, OutboxFull, TenantMoving, Recovering, VersionNotAgreed,
         NodeTooOld, NodeNameTaken, SessionStillValid, SigningKeyAlreadyRotated,
-        PasswordAlreadyMigrated, LdapRunEnded, UserCodeTaken, RequestRestarted
+        PasswordAlreadyMigrated, LdapRunEnded, UserCodeTaken, RequestRestarted, NameServerFailed
     ) = row(S::SERVICE_UNAVAILABLE, "service_unavailable",
         "Temporarily unavailable; try again")
         .sample(Sample::RetryAfter(1));
@@ -375,6 +375,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::PredefinedPermission => "This permission is built in; it cannot be changed",
         Rejection::RoleKeyTaken => "Another tenant role has this key; choose another one",
+        Rejection::NameServerFailed => {
+            "The name server of the domain does not answer, so its TXT record cannot be read; check the DNS of the domain, and verify it again"
+        }
         Rejection::RoleNameTaken => {
             "Another role of the organization has this name; choose another one"
         }

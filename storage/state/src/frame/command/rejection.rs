@@ -314,6 +314,8 @@ pub enum Rejection {
     ClusterMailNotConfigured,
     /// The invitation cannot be sent again, because its administrator has set up the account.
     InvitationAccepted,
+    /// The name server of a domain has not answered the query for its TXT record.
+    NameServerFailed,
 }
 
 impl Rejection {
@@ -333,7 +335,7 @@ impl Rejection {
 
     /// True if an idempotency record keeps the rejection. Others are checked again for a retried
     /// request: a 401, a temporary rejection, and one for which no command was proposed.
-    pub(crate) fn is_kept(&self) -> bool {
+    pub fn is_kept(&self) -> bool {
         matches!(
             self,
             Self::NotFound
