@@ -6,6 +6,7 @@ pub mod counted;
 pub mod key;
 mod limit;
 pub(crate) mod redirects;
+mod refused_logins;
 pub(crate) mod remote;
 pub mod visitors;
 
@@ -24,6 +25,8 @@ use janua_state::frame::limits::Exhausted;
 use serde::{Deserialize, Serialize};
 
 pub use self::limit::Limit;
+use self::refused_logins::RefusedLogins;
+pub use self::refused_logins::RefusedNetwork;
 use crate::error::{Code, Error};
 pub use crate::response::response_headers::RateLimitStatus;
 use crate::settings::Rates;
@@ -93,6 +96,7 @@ pub struct Limits {
     /// A key has a counter in each bucket, and a new one after a change of its rate.
     counters: Counters<(Meter, Key)>,
     callback_queues: DashMap<Key, Arc<CallbackQueue>>,
+    refused_logins: RefusedLogins,
 }
 
 impl Limits {
@@ -112,6 +116,7 @@ impl Limits {
             declared,
             counters: Counters::new("rate_limits"),
             callback_queues: DashMap::new(),
+            refused_logins: RefusedLogins::default(),
         }
     }
 
@@ -242,6 +247,9 @@ impl Limits {
         let of_tenant =
             self.charge(meter, Key::Attempts { tenant: Some(tenant), network, is_foreign });
         if of_tenant.1.is_err() {
+            if !is_foreign {
+                self.refused_logins.add(tenant, network, self.clock.now());
+            }
             return of_tenant;
         }
         // The number of tenants must not multiply the password hashes and mails that one client can cause.
@@ -257,9 +265,17 @@ impl Limits {
             .then(|| meter.status(self.counters.get(&(meter, subject.api)), self.clock.now()))
     }
 
+    /// Returns the networks whose logins this node has refused for a tenant within the last hour.
+    pub fn refused_logins(&self, tenant: u32) -> Vec<RefusedNetwork> {
+        // The leader of a tenant counts its requests.
+        janua_actors::replica_reads::leave_to_leader();
+        self.refused_logins.of(tenant)
+    }
+
     /// Removes counters that are no longer needed. Call it about once a minute.
     pub fn tidy(&self) {
         self.counters.tidy(self.clock.now());
+        self.refused_logins.tidy(self.clock.now());
         self.callback_queues.retain(|_, queue| Arc::strong_count(queue) > 1);
     }
 

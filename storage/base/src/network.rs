@@ -1,6 +1,7 @@
 //! Networks of clients, which identify the senders of anonymous requests.
 
-use std::net::IpAddr;
+use std::fmt;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +18,15 @@ impl Network {
             // `0::/64` is not the network of any client, so IPv4 and IPv6 keys cannot collide.
             IpAddr::V4(address) => Self(u64::from(u32::from(address))),
             IpAddr::V6(address) => Self((u128::from(address) >> 64) as u64),
+        }
+    }
+}
+
+impl fmt::Display for Network {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match u32::try_from(self.0) {
+            Ok(address) => Ipv4Addr::from(address).fmt(f),
+            Err(_) => write!(f, "{}/64", Ipv6Addr::from(u128::from(self.0) << 64)),
         }
     }
 }

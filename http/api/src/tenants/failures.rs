@@ -4,6 +4,7 @@ use janua_actors::routing::hosts::Hosts;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::error::Error;
+use janua_http::limits::RefusedNetwork;
 use janua_http::request::input::Empty;
 use janua_http::response::output::Data;
 use janua_identity::failures::{Failures, MAX_OF_KIND, NamedFailure};
@@ -31,6 +32,8 @@ pub(super) async fn show(call: Call, _: Empty) -> Result<Data<TenantFailures>, E
         failures.extend(of_kind.take(MAX_OF_KIND).map(TenantFailure::from));
     }
     failures.extend(own.into_iter().map(TenantFailure::from));
+    let refused = call.app.limits.refused_logins(call.tenant()?.number().0);
+    failures.extend(refused.into_iter().map(TenantFailure::from));
     Ok(Data(TenantFailures { failures }))
 }
 
@@ -88,8 +91,8 @@ pub struct TenantFailures {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TenantFailure {
-    /// Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, or
-    /// `application` for one without an access rule.
+    /// Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`,
+    /// `application` for one without an access rule, or `rate_limit` for a network whose logins are refused.
     /// The problems of the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
     #[serde(rename = "type")]
     #[schema(example = "provider")]
@@ -116,6 +119,21 @@ impl From<NamedFailure> for TenantFailure {
         let name = name.unwrap_or_else(|| id.clone());
         let organization_id = organization.map(|id| id.to_string());
         Self { kind: dependency.name(), id, name, organization_id, cause, at }
+    }
+}
+
+impl From<RefusedNetwork> for TenantFailure {
+    fn from(RefusedNetwork { network, count, last }: RefusedNetwork) -> Self {
+        let remedy =
+            "If many people share this IP address, ask the operator to raise limits.authentication";
+        Self {
+            kind: "rate_limit",
+            id: network.to_string(),
+            name: network.to_string(),
+            organization_id: None,
+            cause: format!("Refused requests: {count}. {remedy}"),
+            at: Some(last),
+        }
     }
 }
 
