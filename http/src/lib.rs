@@ -23,6 +23,7 @@ pub mod limits;
 mod memory;
 pub mod openapi;
 pub mod pipeline;
+pub mod preconditions;
 pub mod request;
 pub mod response;
 pub mod server;

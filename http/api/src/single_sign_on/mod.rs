@@ -5,6 +5,8 @@ mod domains;
 mod role_mapping;
 mod saml;
 
+pub(crate) use role_mapping::parse_roles;
+
 use garde::Validate;
 use http::StatusCode;
 use janua_base::ids::ConnectionId;

@@ -6,8 +6,9 @@ use garde::Validate;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, get, put};
 use janua_http::error::{Code, Error};
+use janua_http::preconditions::entity_tag;
 use janua_http::request::input::{Empty, Json};
-use janua_http::response::output::Data;
+use janua_http::response::output::Tagged;
 use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::Organizations;
 use janua_identity::role_mapping::RoleMappings;
@@ -29,7 +30,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::FeatureNotEnabled]),
         put(PATH, WRITE, Limit::Api, set)
             .describes("Set the default role and the roles of groups; absent fields stay unchanged")
-            .errors(&[Code::FeatureNotEnabled]),
+            .errors(&[Code::FeatureNotEnabled, Code::PreconditionFailed]),
     ]
 }
 
@@ -69,21 +70,37 @@ impl From<role_mapping::RoleMapping> for RoleMapping {
     }
 }
 
-async fn show(call: Call, _: Empty) -> Result<Data<RoleMapping>, Error> {
+async fn show(call: Call, _: Empty) -> Result<Tagged<RoleMapping>, Error> {
     let tenant = call.tenant()?;
     Organizations::of(tenant).features(&call.context()).await?.require(Features::WITH_DOMAINS)?;
-    Ok(Data(RoleMappings::of(tenant).get(call.organization()?).await?.into()))
+    Ok(tagged(RoleMappings::of(tenant).get(call.organization()?).await?))
 }
 
-async fn set(call: Call, Json(body): Json<RoleMappingRequest>) -> Result<Data<RoleMapping>, Error> {
+async fn set(
+    call: Call,
+    Json(body): Json<RoleMappingRequest>,
+) -> Result<Tagged<RoleMapping>, Error> {
     let changes = SetRoleMapping {
         default_role: body.default_role.value()?,
         groups: body.groups.map(parse_roles).transpose()?,
     };
-    Ok(Data(RoleMappings::of(call.tenant()?).set(&call.context(), changes).await?.into()))
+    let tenant = call.tenant()?;
+    let organization = call.organization()?;
+    let mappings = RoleMappings::of(tenant);
+    let current = async { Ok(tagged(mappings.get(organization).await?).0) };
+    let resource = format!("role mapping {organization}");
+    let _permit = call.require_version(tenant, resource, current).await?;
+    Ok(tagged(mappings.set(&call.context(), changes).await?))
 }
 
-fn parse_roles(groups: BTreeMap<String, String>) -> Result<BTreeMap<String, RoleId>, Error> {
+fn tagged(mapping: role_mapping::RoleMapping) -> Tagged<RoleMapping> {
+    let shown = RoleMapping::from(mapping);
+    Tagged(entity_tag(&shown), shown)
+}
+
+pub(crate) fn parse_roles(
+    groups: BTreeMap<String, String>,
+) -> Result<BTreeMap<String, RoleId>, Error> {
     let mut parsed = BTreeMap::new();
     for (group, text) in groups {
         let role = Role::new(text).checked(&format!("groups.{group}"))?;

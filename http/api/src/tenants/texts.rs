@@ -8,8 +8,9 @@ use janua_http::call::Call;
 use janua_http::configuration::{Outline, Plan, Resource, Section};
 use janua_http::endpoint::{Endpoint, Limit, delete, get, put};
 use janua_http::error::{Code, Error};
+use janua_http::preconditions::entity_tag;
 use janua_http::request::input::{Empty, Json};
-use janua_http::response::output::{Data, Done};
+use janua_http::response::output::{Data, Done, Tagged};
 use janua_http::types::fields::{FieldValue, Locale};
 use janua_identity::tenants::{LanguageTexts, TenantConfiguration};
 use janua_services::texts::BUILT_IN;
@@ -28,7 +29,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .describes("Get the tenant's texts in a language, and their defaults"),
         put(PATH, WRITE, Limit::Api, replace)
             .describes("Replace the tenant's texts in a language")
-            .errors(&[Code::QuotaExceeded, Code::ManagedResource]),
+            .errors(&[Code::QuotaExceeded, Code::ManagedResource, Code::PreconditionFailed]),
         delete(PATH, WRITE, Limit::Api, remove)
             .describes("Remove the tenant's texts in a language")
             .errors(&[Code::ManagedResource]),
@@ -109,13 +110,16 @@ async fn list(call: Call, _: Empty) -> Result<Data<LanguageList>, Error> {
     Ok(Data(LanguageList { languages }))
 }
 
-async fn show(call: Call, _: Empty) -> Result<Data<Texts>, Error> {
+async fn show(call: Call, _: Empty) -> Result<Tagged<Texts>, Error> {
     read(&call).await
 }
 
-async fn replace(call: Call, Json(body): Json<SetTextsRequest>) -> Result<Data<Texts>, Error> {
+async fn replace(call: Call, Json(body): Json<SetTextsRequest>) -> Result<Tagged<Texts>, Error> {
     let language = language(&call)?;
-    let configuration = TenantConfiguration::of(call.tenant()?);
+    let tenant = call.tenant()?;
+    let current = async { Ok(read(&call).await?.0) };
+    let _permit = call.require_version(tenant, format!("texts {language}"), current).await?;
+    let configuration = TenantConfiguration::of(tenant);
     configuration.set_texts(&call.context(), language, body.texts).await?;
     read(&call).await
 }
@@ -125,12 +129,12 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     Ok(Done("Texts removed"))
 }
 
-async fn read(call: &Call) -> Result<Data<Texts>, Error> {
+async fn read(call: &Call) -> Result<Tagged<Texts>, Error> {
     let language = language(call)?;
     let LanguageTexts { texts, defaults } =
         TenantConfiguration::of(call.tenant()?).texts(&language).await?;
     let managed_by = call.managed_by(OwnTexts::SECTION, &language).await?;
-    Ok(Data(Texts { language, texts, defaults, managed_by }))
+    Ok(Tagged(entity_tag(&texts), Texts { language, texts, defaults, managed_by }))
 }
 
 fn language(call: &Call) -> Result<String, Error> {

@@ -7,8 +7,9 @@ use janua_http::call::Call;
 use janua_http::configuration::{Outline, Plan, Reference, Resource, Section};
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
+use janua_http::preconditions::entity_tag;
 use janua_http::request::input::{Empty, StrictJson};
-use janua_http::response::output::{Created, Data, Done};
+use janua_http::response::output::{Created, Data, Done, Tagged};
 use janua_http::response::serialize;
 use janua_http::types::pagination::{Filtered, ListId, PageInfo};
 use janua_identity::api_keys::ApiKeys;
@@ -41,7 +42,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         get("/clients/{clientId}", READ, Limit::Api, show).describes("Get an OAuth client"),
         patch("/clients/{clientId}", WRITE, Limit::Api, update)
             .describes("Change an OAuth client; disabling it ends all its tokens")
-            .errors(&[Code::ManagedResource, Code::IdentifierTaken]),
+            .errors(&[Code::ManagedResource, Code::IdentifierTaken, Code::PreconditionFailed]),
         delete("/clients/{clientId}", WRITE, Limit::Api, remove)
             .describes("Delete an OAuth client with its grants and tokens")
             .errors(&[Code::ManagedResource]),
@@ -147,9 +148,9 @@ async fn create(
     saved(&call, &body, client, secret).await.map(Created)
 }
 
-async fn show(call: Call, _: Empty) -> Result<Data<Client>, Error> {
+async fn show(call: Call, _: Empty) -> Result<Tagged<Client>, Error> {
     let found = provider(&call)?.stored_client(client_of_path(&call).await?).await?;
-    Ok(Data(shown(&call, found).await?))
+    Ok(Tagged(entity_tag(&found.revision), shown(&call, found).await?))
 }
 
 fn listed(provider: &Provider, view: &View<'_>, stored: &records::Client) -> Result<Client, Error> {
@@ -192,6 +193,8 @@ async fn update(
 ) -> Result<Data<ClientWithSecret>, Error> {
     let provider = provider(&call)?;
     let id = client_of_path(&call).await?;
+    let current = async { Ok(entity_tag(&provider.stored_client(id).await?.revision)) };
+    let _permit = call.require_version(call.tenant()?, id.to_string(), current).await?;
     let stored = provider.stored_client(id).await?;
     let body = body.with_metadata(&provider, Some(&stored.settings)).await?;
     let change = body.changes(&provider)?;
