@@ -1,13 +1,20 @@
 //! The list of the failing dependencies of a tenant.
 
+use std::time::Duration;
+
 use janua_actors::error::RequestError;
 use janua_actors::tenant::TenantRef;
 use janua_base::error::StorageError;
+use janua_state::features::last_mail::LastMail;
 use janua_state::frame::view::View;
 use janua_state::identity::failures::{Dependency, DependencyFailure};
 use janua_state::identity::organizations::Organization;
 
 use crate::upstream::UpstreamLogins;
+
+/// Maximum time for which a page waits for the mail server, and the interval of its checks.
+pub(crate) const MAX_DELIVERY_WAIT: Duration = Duration::from_secs(2);
+pub(crate) const DELIVERY_CHECK: Duration = Duration::from_millis(50);
 
 /// Maximum number of listed failures of one kind. Those of the tenant itself precede those of its organizations.
 pub const MAX_OF_KIND: usize = 100;
@@ -51,6 +58,12 @@ impl<'a> Failures<'a> {
             Ok(listed)
         };
         self.tenant.scan(self.tenant.payer(None), read).await
+    }
+
+    /// Reads the state of the last mail to a normalized address.
+    pub async fn last_mail(self, email: &str) -> Result<Option<LastMail>, RequestError> {
+        let records = self.tenant.read().await?;
+        Ok(self.tenant.view(&records).last_mail(email)?)
     }
 
     /// The dependencies that the tenant's settings name. The recorded failure of a former one no longer counts.

@@ -166,20 +166,37 @@ impl<'a> UpstreamLogins<'a> {
         cached: &CachedTenant,
         new: &Settings,
     ) -> Result<Vec<(String, bool)>, RequestError> {
-        let exists = |settings: &Settings, name: &str| -> Result<bool, RequestError> {
-            let own = settings.oauth.get(name);
-            let found = self.merged_provider(cached, name, own)?;
-            Ok(found.is_some()
-                || own.is_some_and(|own| own.enabled && !own.native_client_ids.is_empty()))
-        };
         let mut switched = Vec::new();
         for name in BTreeSet::from_iter(cached.settings.oauth.keys().chain(new.oauth.keys())) {
-            let is_enabled = exists(new, name)?;
-            if is_enabled != exists(&cached.settings, name)? {
+            let is_enabled = self.is_usable(cached, new, name)?;
+            if is_enabled != self.is_usable(cached, &cached.settings, name)? {
                 switched.push((name.clone(), is_enabled));
             }
         }
         Ok(switched)
+    }
+
+    /// The names of the providers with which a browser or an app can sign in.
+    pub(crate) async fn usable_providers(self) -> Result<Vec<String>, RequestError> {
+        let cached = self.tenant.cached().await?;
+        let mut usable = Vec::new();
+        for name in self.provider_ids(&cached.settings) {
+            if self.is_usable(&cached, &cached.settings, name)? {
+                usable.push(name.to_owned());
+            }
+        }
+        Ok(usable)
+    }
+
+    fn is_usable(
+        self,
+        cached: &CachedTenant,
+        settings: &Settings,
+        name: &str,
+    ) -> Result<bool, RequestError> {
+        let own = settings.oauth.get(name);
+        Ok(self.merged_provider(cached, name, own)?.is_some()
+            || own.is_some_and(|own| own.enabled && !own.native_client_ids.is_empty()))
     }
 
     /// Finds a provider of the cluster or the tenant.

@@ -7,7 +7,7 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::features::audit::EventFilter;
-use janua_state::features::login_check::Blocker;
+use janua_state::features::login_check::{Blocker, Services};
 use janua_state::features::personal_data::SecondFactors;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::event::Event;
@@ -22,6 +22,7 @@ use super::Users;
 use crate::email_verification::EmailVerification;
 use crate::magic_links::{LinkRequest, MagicLinks, USUAL_TTL};
 use crate::password_reset::PasswordReset;
+use crate::upstream::UpstreamLogins;
 
 /// The login methods of a user besides password and mail.
 #[derive(Debug)]
@@ -67,8 +68,13 @@ impl Users<'_> {
 
     /// Lists the rules that refuse a login of a user.
     pub async fn login_blockers(self, user: UserId) -> Result<Vec<Blocker>, RequestError> {
+        let node = self.tenant.node();
+        let services = Services {
+            providers: UpstreamLogins::of(self.tenant).usable_providers().await?,
+            can_deliver_mail: node.mail.can_deliver(&self.tenant.settings().await?.mail),
+        };
         let records = self.tenant.read().await?;
-        Ok(self.tenant.view(&records).login_blockers(user, self.tenant.node().clock.now())?)
+        Ok(self.tenant.view(&records).login_blockers(user, &services, node.clock.now())?)
     }
 
     /// Lists the rules by which the client with this id or `clientId` refuses a user.

@@ -2,6 +2,7 @@
 
 use janua_base::ids::OrganizationId;
 use janua_state::features::login_check::{Blocker, NamedOrganization};
+use janua_state::frame::command::Rejection;
 use janua_state::identity::applications::ApplicationBlocker;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -12,7 +13,8 @@ use crate::error::Code;
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LoginBlocker {
-    /// The error code of the login, `client_disabled`, `connection_failing`, `member_removed` or `membership_suspended`.
+    /// The error code of the login, `client_disabled`, `connection_failing`, `provider_disabled`, `provider_failing`,
+    /// `passkey_paused`, `link_paused`, `mail_rejected`, `member_removed` or `membership_suspended`.
     #[schema(example = "account_suspended")]
     pub code: &'static str,
     /// Explanation of the rule, as readable text.
@@ -64,6 +66,28 @@ impl From<Blocker> for LoginBlocker {
     fn from(blocker: Blocker) -> Self {
         let suspended = Code::AccountSuspended.as_str();
         match blocker {
+            Blocker::Rule(Rejection::PasskeyPaused, _) => {
+                let message = "The user's passkeys are paused since a reset, and need a login with another method first";
+                Self::new("passkey_paused", message, None)
+            }
+            Blocker::Rule(Rejection::LinkPaused, _) => {
+                let message = "The user's linked account is paused since a reset of the password";
+                Self::new("link_paused", message, None)
+            }
+            Blocker::DisabledProvider(name) => {
+                let message = format!("The user signs in with {name}, which is off");
+                Self::new("provider_disabled", &message, None)
+            }
+            Blocker::FailingProvider(name, cause) => {
+                let message = format!("The user signs in with {name}, which is failing: {cause}");
+                Self::new("provider_failing", &message, None)
+            }
+            Blocker::RejectedMail(status_code) => {
+                let code = status_code.map(|code| format!(" ({code})")).unwrap_or_default();
+                let message =
+                    format!("The user needs an email, and the last one was not delivered{code}");
+                Self::new("mail_rejected", &message, None)
+            }
             Blocker::Rule(rejection, id) => Self::of_rule(Code::from(&rejection), id),
             Blocker::DirectoryDeactivation(organization) => {
                 let name = organization.as_ref().map_or("the tenant", |one| one.name.as_str());

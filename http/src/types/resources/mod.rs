@@ -4,6 +4,7 @@
 mod current_session;
 mod current_user;
 mod export;
+mod last_mail;
 mod login_blocker;
 mod passkey;
 mod second_factors;
@@ -14,6 +15,7 @@ mod user_status;
 pub use self::current_session::{CheckedSession, SessionOverview, SessionWithRights};
 pub use self::current_user::CurrentUser;
 pub use self::export::Exported;
+pub use self::last_mail::LastMail;
 pub use self::login_blocker::LoginBlocker;
 pub use self::passkey::{Passkey, PasskeyList};
 pub use self::second_factors::SecondFactorStatus;

@@ -5,10 +5,12 @@ use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
+use crate::features::last_mail::MailState;
 use crate::frame::command::{ApplyError, Rejection};
 use crate::frame::view::View;
 use crate::identity::applications::ApplicationBlocker;
 use crate::identity::callbacks::application_rules;
+use crate::identity::failures::Dependency;
 use crate::identity::groups::Scope;
 use crate::identity::login_policy::{LoginMethod, LoginPolicy};
 use crate::identity::organizations::access::Authentication;
@@ -16,6 +18,7 @@ use crate::identity::organizations::{Member, Organization};
 use crate::identity::sessions;
 use crate::identity::sessions::{LoginKind, Method};
 use crate::identity::single_sign_on::{Connection, Failure};
+use crate::identity::tenants::Suspension;
 use crate::identity::users::{Passkey, SuspendedBy, User};
 
 /// A cause that keeps a user from signing in.
@@ -33,6 +36,20 @@ pub enum Blocker {
     Removal(NamedOrganization),
     /// A connection of the user is failing.
     FailingConnection(NamedOrganization, ConnectionId, Failure),
+    /// The provider or connection of a linked account is off.
+    DisabledProvider(String),
+    /// The provider of a linked account is failing, with the cause.
+    FailingProvider(String, String),
+    /// The user needs a mail, and the last one was given up, with the status code of the mail server.
+    RejectedMail(Option<u16>),
+}
+
+/// The systems that the configuration of the node and the tenant provides.
+#[derive(Debug, Clone)]
+pub struct Services {
+    /// Names of the providers with which users can sign in.
+    pub providers: Vec<String>,
+    pub can_deliver_mail: bool,
 }
 
 /// The organization of a blocker.
@@ -47,11 +64,19 @@ type FirstFactor = (Method, Option<(OrganizationId, ConnectionId)>);
 
 impl View<'_> {
     /// Lists the causes that keep the user from signing in. An open step is no blocker, and no hook is called.
-    pub fn login_blockers(&self, id: UserId, now: Timestamp) -> Result<Vec<Blocker>, ApplyError> {
+    pub fn login_blockers(
+        &self,
+        id: UserId,
+        services: &Services,
+        now: Timestamp,
+    ) -> Result<Vec<Blocker>, ApplyError> {
         let user = self.get::<User>(id)?.ok_or(Rejection::NotFound)?;
         let policy = self.login_policy()?;
         let manager = self.organization_by_address(user.profile.email())?;
         let mut rejections = Vec::new();
+        if self.contains::<Suspension>(())? {
+            rejections.push(Rejection::TenantSuspended);
+        }
         let lock = self.lockout(&user.lockout_key())?.and_then(|lockout| lockout.closed(now));
         if let Some(until) = lock.max(self.codes_locked_until(id, now)?) {
             rejections.push(Rejection::AccountLocked { retry_after: until.since(now) });
@@ -60,6 +85,8 @@ impl View<'_> {
             rejections.push(Rejection::InvalidCredentials);
         }
         let mut factors = self.first_factors(&policy, &user, manager)?;
+        let is_by_mail = matches!(*factors, [(Method::MagicLink | Method::EmailCode, _)]);
+        let broken = self.broken_methods(&policy, &user, &factors, services)?;
         if factors.is_empty() {
             rejections.push(Rejection::LoginMethodDisabled);
             factors.push((Method::Password, None));
@@ -77,9 +104,16 @@ impl View<'_> {
         if !blockers.is_empty() {
             rejections.retain(|rejection| *rejection != Rejection::AccountSuspended);
         }
+        let needs_mail = is_by_mail
+            || rejections.contains(&Rejection::EmailNotVerified)
+            || rejections.contains(&Rejection::InvalidCredentials);
         for rejection in rejections {
             let organization = manager.filter(|_| rejection == Rejection::SsoRequired);
             blockers.push(Blocker::Rule(rejection, organization));
+        }
+        blockers.extend(broken);
+        if needs_mail && let Some(email) = user.profile.email() {
+            blockers.extend(self.mail_blocker(email, services)?);
         }
         for (_, member) in self.rules_of(id)?.iter().filter(|(_, member)| member.is_suspended) {
             let organization = self.named_organization(member.organization)?;
@@ -98,6 +132,59 @@ impl View<'_> {
             }
         }
         Ok(blockers)
+    }
+
+    /// The causes for which the user's passkeys and linked accounts do not work. Empty if any method that the user has set
+    /// up still does, because a spare one keeps nobody out.
+    fn broken_methods(
+        &self,
+        policy: &LoginPolicy,
+        user: &User,
+        factors: &[FirstFactor],
+        services: &Services,
+    ) -> Result<Vec<Blocker>, StorageError> {
+        if factors.iter().any(|(method, through)| *method == Method::Password || through.is_some())
+        {
+            return Ok(Vec::new());
+        }
+        let mut causes = Vec::new();
+        if factors.contains(&(Method::Passkey, None)) {
+            let passkeys = self.list::<Passkey>(user.profile.id)?;
+            if passkeys.iter().any(|passkey| !passkey.needs_first_factor) {
+                return Ok(Vec::new());
+            }
+            causes.push(Blocker::Rule(Rejection::PasskeyPaused, None));
+        }
+        for identity in self.identities_of(user.profile.id)? {
+            let name = identity.account.provider.clone();
+            let is_enabled = match identity.account.connection() {
+                Some(id) => self.connection(id)?.is_some_and(|connection| connection.is_enabled),
+                None => policy.allows(LoginMethod::Provider) && services.providers.contains(&name),
+            };
+            causes.push(if !is_enabled {
+                Blocker::DisabledProvider(name)
+            } else if identity.is_paused {
+                Blocker::Rule(Rejection::LinkPaused, None)
+            } else if let Some(failure) = self.failure_of(Dependency::Provider, &name)? {
+                Blocker::FailingProvider(name, failure.cause)
+            } else {
+                return Ok(Vec::new());
+            });
+        }
+        causes.dedup();
+        Ok(causes)
+    }
+
+    fn mail_blocker(
+        &self,
+        email: &str,
+        services: &Services,
+    ) -> Result<Option<Blocker>, StorageError> {
+        if !services.can_deliver_mail {
+            return Ok(Some(Blocker::Rule(Rejection::MailNotConfigured, None)));
+        }
+        let failed = self.last_mail(email)?.filter(|mail| mail.state == MailState::Failed);
+        Ok(failed.map(|mail| Blocker::RejectedMail(mail.status_code)))
     }
 
     /// The enabled connections of a user: those of the organization that manages the account, and the linked ones.

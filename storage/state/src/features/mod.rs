@@ -3,6 +3,7 @@
 pub mod accounts;
 pub mod audit;
 pub mod email_codes;
+pub mod last_mail;
 pub mod login_check;
 pub mod magic_links;
 pub mod mfa;

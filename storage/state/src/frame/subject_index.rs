@@ -167,6 +167,19 @@ pub(crate) fn tokens(
     Ok(tokens)
 }
 
+/// The keys of a subject's messages, without their tenant and kind. The entry of a sent message remains until its expiry.
+pub(crate) fn message_keys(
+    view: &View<'_>,
+    subject: Subject<'_>,
+) -> Result<Vec<Vec<u8>>, StorageError> {
+    let keys = targets(view, subject.to_bytes())?.into_iter();
+    Ok(keys
+        .map(|target| record::in_tenant(view.tenant, &target))
+        .filter(|key| record::type_of(key).is_some_and(|(_, kind)| kind == Message::KIND))
+        .map(|key| record::rest_of(&key).to_vec())
+        .collect())
+}
+
 /// The keys of a subject's records, without their tenant.
 fn targets(view: &View<'_>, subject: [u8; 17]) -> Result<Vec<Vec<u8>>, StorageError> {
     let prefix = record::range::<SubjectEntry>(view.tenant, subject);
