@@ -212,3 +212,26 @@ async fn a_scope_that_a_document_has_dropped_does_not_return_with_its_definition
     product.must(&change, defined(&["read", "admin"])).await;
     assert_eq!(product.get("/clients/job").await["resources"][0]["scopes"], json!(["read"]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unmanaged_document_copies_and_releases() {
+    let product = Product::new().await;
+    let copy = json!({
+        "groups": { "staff": {} },
+        "settings": { "oauth": { "github": { "clientId": "id", "enabled": true } } },
+    });
+    let copied = product.must(&format!("{PUT}?unmanaged=true"), copy.clone()).await;
+    assert!(text(&copied["warnings"][0]).starts_with("settings.oauth.github: "), "{copied}");
+    assert!(product.changes("unmanaged=true", copy).await.is_empty());
+    let own = json!({ "settings": { "oauth": { "github": { "clientId": "other" } } } });
+    product.must("PATCH /tenant", own).await;
+
+    product.must(PUT, document()).await;
+    let released = product.changes("unmanaged=true", json!({ "source": "git" })).await;
+    assert_eq!(released[0], "update groups.admins managedBy");
+    let owners = product.column("/groups", "groups", "managedBy").await;
+    assert_eq!(owners, json!([null, null]));
+    assert_eq!(product.get("/tenant").await["settings"]["oauth"]["google"]["clientId"], "id");
+    let own = json!({ "settings": { "oauth": { "google": { "clientId": "other" } } } });
+    product.must("PATCH /tenant", own).await;
+}

@@ -110,6 +110,9 @@ pub struct Options {
     /// Also restores resources that were disabled or revoked.
     #[schema(example = false)]
     pub force: bool,
+    /// Leaves nothing managed by the source, and deletes nothing. This copies an export, or releases the resources of a source.
+    #[schema(example = false)]
+    pub unmanaged: bool,
     /// The entity tags of which the plan must have one; `None` for any.
     #[serde(skip)]
     pub expected: Option<Vec<String>>,

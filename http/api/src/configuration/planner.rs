@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::StatusCode;
 use janua_actors::error::RequestError;
-use janua_actors::proposal::{IdempotencyCheck, PreparedCommand};
+use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
 use janua_actors::tenant::{LimitKey, TenantRef};
 use janua_base::secret::{Secret, SecretHash};
@@ -109,9 +109,9 @@ async fn attempt(
     document: &ConfigurationDocument,
     options: &Options,
 ) -> Result<Applied, Error> {
-    let accepted = match tenant.attempt::<()>(context).await? {
-        IdempotencyCheck::Replay(accepted) => accepted,
-        IdempotencyCheck::New(first) => {
+    let accepted = match tenant.recorded_outcome::<()>(context).await? {
+        Some(accepted) => accepted,
+        None => {
             let records = tenant.read().await?;
             let plan = Plan::new(app, tenant, context, &records).await?;
             let (command, applied, unrouted_keys) = Planner::run(plan, document, options).await?;
@@ -126,7 +126,7 @@ async fn attempt(
             // The response is recorded, so a retry at the next leader returns the same changes and secrets.
             let response = Secret::given(&json!(applied).to_string());
             let prepared = PreparedCommand::new(&command)?.with_secrets(response);
-            tenant.submit(context, &first, prepared).await?
+            tenant.propose_with(context, async { Ok(prepared) }).await?
         }
     };
     // The settings may name another algorithm now. The document may also have ended the caller's key.
@@ -178,9 +178,13 @@ impl<'r> Planner<'r> {
         document: &ConfigurationDocument,
         options: &'r Options,
     ) -> Result<(ApplyDocument, Applied, Vec<SecretHash>), Error> {
+        let source = document.source.clone().unwrap_or_else(|| "default".into());
+        let stored_revision =
+            plan.view().get::<SourceRevision>(source.as_str())?.map(|stored| stored.0);
         let command = ApplyDocument {
-            source: document.source.clone().unwrap_or_else(|| "default".into()),
-            revision: document.revision,
+            source,
+            // Whoever releases the resources may no longer have the file with its revision.
+            revision: document.revision.or(stored_revision.filter(|_| options.unmanaged)),
             count: plan.view().get::<DocumentCount>(())?.unwrap_or_default(),
             steps: Vec::new(),
         };
@@ -188,8 +192,6 @@ impl<'r> Planner<'r> {
         let (inventories, keys) = Inventory::read_all(&plan).await?;
         let header = json!([plan.tenant.number().0, command.source, command.revision]);
         let digest = Sha256::new_with_prefix(header.to_string());
-        let stored_revision =
-            plan.view().get::<SourceRevision>(command.source.as_str())?.map(|stored| stored.0);
         let deleted_mfa_groups = plan.view().deleted_mfa_groups()?;
         let mut planner =
             Self { plan, options, keys, command, applied: Applied::default(), digest };
@@ -198,7 +200,8 @@ impl<'r> Planner<'r> {
             planner.delete_omitted(inventory, document.section(&inventory.section.outline))?;
         }
         // Only these deletions need `allowDelete`, because the document does not name them.
-        let omitted = planner.applied.changes.iter().filter(|one| !one.skipped);
+        let changes = planner.applied.changes.iter();
+        let omitted = changes.filter(|one| one.action == Action::Delete && !one.skipped);
         let omitted = omitted.map(|one| Detail::new(&one.path, "would be deleted")).collect();
         planner.delete_built_in_permissions(
             document.deleted_permissions.as_deref().unwrap_or_default(),

@@ -36,7 +36,7 @@ struct Draft {
 }
 
 impl Planner<'_> {
-    /// Deletes the resources of the source that the document omits.
+    /// Deletes or releases the resources of the source that the document omits.
     pub(super) fn delete_omitted(
         &mut self,
         inventory: &Inventory,
@@ -56,8 +56,13 @@ impl Planner<'_> {
             }
             let mut step = DocumentStep::default();
             step.marks.push((Mark::path(outline.name, &mark.id), None));
-            if let Some(stored) = inventory.resources.get(key) {
-                let path = format!("{}.{key}", outline.name);
+            let path = format!("{}.{key}", outline.name);
+            let stored = inventory.resources.get(key);
+            if stored.is_some() && self.options.unmanaged {
+                let fields = vec!["managedBy".into()];
+                let change = Change { action: Action::Update, path, fields, skipped: false };
+                self.report(change, &json!(mark.id), Vec::new());
+            } else if let Some(stored) = stored {
                 let deleted = (inventory.section.delete)(&mut self.plan, &mark.id);
                 deleted.map_err(|error| locate(error, outline, &path))?;
                 self.keys.remove(outline.name, key, &mark.id);
@@ -254,7 +259,8 @@ impl Planner<'_> {
             let has_hidden_change =
                 fields.is_empty() && before.definition.digest != after.definition.digest;
             fields.extend(has_hidden_change.then(|| "references".to_owned()));
-            fields.extend(old_mark.is_none().then(|| "managedBy".to_owned()));
+            let changes_owner = old_mark.is_some() == self.options.unmanaged;
+            fields.extend(changes_owner.then(|| "managedBy".to_owned()));
             if self.options.compares_secrets {
                 secrets = changed_secrets(before, after);
             }
@@ -266,7 +272,8 @@ impl Planner<'_> {
         self.report(Change { action, path: path.clone(), fields, skipped }, &values, secrets);
         let source = self.command.source.clone();
         let mark = Mark { id, source, key, is_disabled, directory_groups };
-        if skipped || (!is_changed && old_mark == Some(&mark)) {
+        let mark = (!self.options.unmanaged).then_some(mark);
+        if skipped || (!is_changed && old_mark == mark.as_ref()) {
             return Ok(());
         }
         self.applied.warnings.extend(warnings.iter().map(|text| format!("{path}: {text}")));
@@ -280,7 +287,7 @@ impl Planner<'_> {
             (!is_adopted).then(|| (record, before.map(|before| before.definition.clone())));
         // The replacement of a revoked resource has another id.
         let mut marks = Vec::from_iter(old_mark.map(|old| (Mark::path(section, &old.id), None)));
-        marks.push((Mark::path(section, &mark.id), Some(mark)));
+        marks.extend(mark.map(|mark| (Mark::path(section, &mark.id), Some(mark))));
         let commands = if is_changed { commands } else { Vec::new() };
         self.command.steps.push(DocumentStep { expected, commands, marks });
         Ok(())

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use janua_actors::settings::{decrypt_setting, merge, own_catalogue};
+use janua_actors::settings::{PROVIDER_SECRETS, decrypt_setting, merge, own_catalogue};
 use janua_actors::tenant::CachedTenant;
 use janua_base::secret::SecretHash;
 use janua_http::configuration::{Outline, Reference};
@@ -73,7 +73,14 @@ impl Planner<'_> {
         wanted.retain(|path, value| {
             !(value.is_null() || is_secret_setting(path) && value.as_str() == Some(""))
         });
-        step.marks = self.reset_omitted(&marks, &wanted, &before, &mut patch);
+        if self.options.unmanaged {
+            for mark in marks.values().filter(|mark| mark.source == self.command.source) {
+                step.marks.push((Mark::path(OUTLINE.name, &mark.id), None));
+                paths.insert(mark.id.clone());
+            }
+        } else {
+            step.marks = self.reset_omitted(&marks, &wanted, &before, &mut patch);
+        }
         let mut planned = before.clone();
         merge(&mut planned, &patch);
         for (path, value) in wanted {
@@ -98,6 +105,9 @@ impl Planner<'_> {
             {
                 remove(&mut patch, &path);
             }
+            if self.options.unmanaged {
+                continue;
+            }
             paths.extend(old.is_none().then(|| path.clone()));
             let is_disabled = is_switched_off(&path, &value);
             let mark = Mark { id: path.clone(), source, key: path, is_disabled, directory_groups };
@@ -107,6 +117,7 @@ impl Planner<'_> {
         }
         let after = self.run_patch(&cached, &patch).await?;
         step.commands = self.plan.take_commands();
+        self.applied.warnings.extend(missing_secrets(&before, &after));
         let all = setting_values(&before).into_keys().chain(setting_values(&after).into_keys());
         paths.extend(all.filter(|path| find(&before, path) != find(&after, path)));
         if !paths.is_empty() || !step.marks.is_empty() {
@@ -182,6 +193,20 @@ impl Planner<'_> {
         self.plan.settings = Arc::new(new);
         Ok(after)
     }
+}
+
+/// Warns of each provider that receives a client id without a secret, as in a copy: an export has no secrets.
+fn missing_secrets(before: &Value, after: &Value) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (name, provider) in after["oauth"].as_object().into_iter().flatten() {
+        let has_secret = PROVIDER_SECRETS.iter().any(|field| provider[*field].is_string());
+        let client = &provider["clientId"];
+        if client.is_string() && *client != before["oauth"][name]["clientId"] && !has_secret {
+            let remedy = "add clientSecret, unless the provider needs none";
+            warnings.push(format!("settings.oauth.{name}: The provider has no secret; {remedy}"));
+        }
+    }
+    warnings
 }
 
 fn is_same_secret(cached: &CachedTenant, stored: &Value, given: &Value) -> Result<bool, Error> {

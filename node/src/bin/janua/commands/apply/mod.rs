@@ -47,6 +47,9 @@ pub struct Apply {
     /// Also restore resources that somebody has disabled or revoked
     #[arg(long)]
     force: bool,
+    /// Delete nothing, and leave nothing managed by the file's source: copy an export, or release the source's resources
+    #[arg(long)]
+    unmanaged: bool,
     /// Apply only if the plan is unchanged since the dry run that printed this `etag`
     #[arg(long, value_name = "ETAG")]
     if_match: Option<String>,
@@ -152,7 +155,11 @@ impl Apply {
         document: &Document,
     ) -> Result<Reply<Plan>, Failure> {
         let Self { dry_run, allow_delete, force, .. } = self;
-        let path = format!("{PATH}?dryRun={dry_run}&allowDelete={allow_delete}&force={force}");
+        let mut path = format!("{PATH}?dryRun={dry_run}&allowDelete={allow_delete}&force={force}");
+        // An older node rejects the parameter.
+        if self.unmanaged {
+            path.push_str("&unmanaged=true");
+        }
         let request = || {
             let request = node.request(Method::PUT, &path).json(&document.resolved);
             self.if_match.iter().fold(request, |request, etag| request.header("If-Match", etag))
