@@ -1,6 +1,7 @@
 //! Administrators: their accounts, setup links and sessions. They are the users of the tenant `console`.
 
 mod confirmation;
+mod invitations;
 mod links;
 mod role_losses;
 mod sessions;
@@ -13,7 +14,6 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use janua_actors::error::RequestError;
 use janua_actors::extension::{Extension, ExtensionFactory};
-use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::administrators::Administrators;
 use janua_actors::request::context::Context;
 use janua_actors::runtime::{LocalNode, Runtime};
@@ -22,14 +22,13 @@ use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
 use janua_base::rate::Rate;
-use janua_console_state::{
-    Account, Administrator, Invite, InvitedAccount, Manager, Remove, RequestedGrant, Update,
-};
+use janua_console_state::{Account, Administrator, Manager, Remove, Update};
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::pagination::{Page, PageRequest};
 use janua_state::identity::authorship::RemainingAccess;
 
 pub use self::confirmation::Confirmation;
+pub use self::invitations::Invitation;
 pub use self::links::{Applicant, PendingSetup, SetupLink, SetupTarget, issue_first_link};
 
 /// Configuration of the console.
@@ -137,28 +136,17 @@ impl Console {
         self.tenant.scan(self.tenant.payer(None), read).await
     }
 
-    /// Creates an administrator and mails a link, or adds grants to the account of the address. Only an operator
-    /// receives the link.
-    pub async fn invite(
+    /// Reads an account with the grants that the principal manages.
+    pub async fn managed_account(
         &self,
         context: &Context,
-        email: EmailAddress,
-        name: String,
-        grants: Vec<RequestedGrant>,
-    ) -> Result<(Account, Option<SetupLink>), RequestError> {
-        let invited = self.tenant.propose_with(context, async {
-            let node = self.tenant.node();
-            let email = email.as_str().to_owned();
-            let (link, url) = links::new_link(node, links::LINK_TTL)?;
-            let mail = self.invitation(&email, &name, &url).await?;
-            let id = node.clock.new_id(AdministratorId::new);
-            let limit = node.mail_limits.invitation;
-            let invite = Invite { id, email, name, grants, link, mail, limit };
-            Ok(PreparedCommand::new(&invite)?.with_secrets(url))
-        });
-        let (InvitedAccount { account, link_expires }, url) = invited.await?.with_secrets()?;
-        self.apply_role_losses(context, account.id).await?;
-        Ok((account, link_expires.map(|expires| SetupLink { url, expires })))
+        id: AdministratorId,
+    ) -> Result<Account, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let manager = Manager::of(&view, context.authorization.principal)?;
+        manager.find(&view, id)?;
+        Ok(manager.account(&view, id)?)
     }
 
     /// Changes the name or the grants of an administrator.

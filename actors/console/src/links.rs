@@ -5,7 +5,6 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
-use janua_actors::mail::{MailContent, MailKind};
 use janua_actors::outbox::millis;
 use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::{Context, DeviceInfo};
@@ -30,7 +29,6 @@ use janua_services::webauthn::{AttestationResponse, RegistrationOptions};
 use janua_state::features::passkeys::CeremonyPurpose;
 use janua_state::frame::administrator::AdministratorId;
 use janua_state::frame::command::Rejection;
-use janua_state::frame::outbox::OutgoingMessage;
 use serde::{Deserialize, Serialize};
 
 use super::{Console, ConsoleOptions};
@@ -103,7 +101,13 @@ pub async fn issue_first_link(runtime: &Runtime) -> Result<Option<SetupLink>, Re
     }
     let (link, url) = new_link(node, FIRST_LINK_TTL)?;
     let issue = IssueFirstLink { id: node.clock.new_id(AdministratorId::new), link };
-    Ok(Some(SetupLink { url, expires: runtime.cluster(&Context::system(), &issue).await? }))
+    Ok(Some(SetupLink {
+        url,
+        expires: runtime
+            .node()
+            .propose_to(TenantNumber::CLUSTER, &Context::system(), &issue)
+            .await?,
+    }))
 }
 
 impl Console {
@@ -119,22 +123,6 @@ impl Console {
         });
         let (expires, url) = issued.await?.with_secrets()?;
         Ok(SetupLink { url, expires })
-    }
-
-    /// Creates the mail with the link of a new administrator.
-    pub(super) async fn invitation(
-        &self,
-        email: &str,
-        name: &str,
-        url: &Secret,
-    ) -> Result<OutgoingMessage, RequestError> {
-        let kind = MailKind::Extension("administrator_link".into());
-        let content = MailContent {
-            name: Some(name.into()),
-            valid_ms: Some(millis(LINK_TTL)),
-            ..MailContent::new(kind, email, url.expose().into())
-        };
-        self.tenant.outgoing_mail(&content, LINK_TTL).await
     }
 
     /// Reads the account of a link that is still valid.

@@ -52,7 +52,7 @@ pub(crate) async fn complete(node: &Arc<LocalNode>) -> Result<(), RequestError> 
         if is_last_time {
             let administrator = loss.before.id;
             let sequence = loss.sequence;
-            node.propose(CONSOLE, &CompleteRoleLoss { administrator, sequence }).await?;
+            node.propose_as_leader(CONSOLE, &CompleteRoleLoss { administrator, sequence }).await?;
         }
     }
     Ok(())
@@ -93,7 +93,7 @@ async fn apply_in_shard(
     for chunk in tenants.chunks(TENANTS_AT_ONCE) {
         let mut command = EndAuthorship { administrator, tenants: chunk.to_vec(), after: None };
         while let Some(&(tenant, _)) = command.tenants.last() {
-            let step = node.propose_anywhere(tenant, &Context::system(), &command).await?;
+            let step = node.propose_to(tenant, &Context::system(), &command).await?;
             remaining.extend(step.remaining);
             command = step.next;
         }

@@ -54,8 +54,7 @@ impl Administrators for ConsoleOptions {
                 && now.since(session.last_active) >= self.idle_timeout / WRITES_PER_TIMEOUT
             {
                 let activity = vec![Activity { user, session: id, seen: now }];
-                node.propose_anywhere(CONSOLE, &Context::system(), &RecordActivity { activity })
-                    .await?;
+                node.propose_to(CONSOLE, &Context::system(), &RecordActivity { activity }).await?;
             }
             let has_recent_login = now.distance(session.authenticated) < self.fresh_for;
             Ok(AdministratorCaller {
@@ -143,7 +142,7 @@ impl ConsoleOptions {
     ) -> Result<Administrator, RequestError> {
         let expire = self.expiry(session.user, session.id);
         if expire.is_due(session, node.clock.now())
-            && node.propose_anywhere(CONSOLE, &Context::system(), &expire).await?
+            && node.propose_to(CONSOLE, &Context::system(), &expire).await?
         {
             return Err(Rejection::SessionExpired.into());
         }

@@ -12,7 +12,8 @@ use janua_state::identity::users::{AccountSource, Changes, NewUser, User};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Account, Administrator, CREATED, DELETED, Manager, NewLink, RequestedGrant, RoleLoss, UPDATED,
+    Account, Administrator, CREATED, DELETED, LINK_CREATED, Manager, NewLink, RequestedGrant,
+    RoleLoss, UPDATED,
 };
 
 /// Creates an administrator and mails a link. An address that has an account only receives the grants.
@@ -42,6 +43,17 @@ impl Reply for InvitedAccount {
     fn user(&self) -> Option<UserId> {
         self.account.user()
     }
+}
+
+/// Replaces the link of an open invitation, and mails the new one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResendInvitation {
+    pub id: AdministratorId,
+    pub link: NewLink,
+    /// The mail with the link.
+    pub mail: OutgoingMessage,
+    /// Limits of the mails of one inviter. Operators are exempt.
+    pub limit: InvitationLimits,
 }
 
 /// Changes an administrator. `None` leaves a value.
@@ -78,16 +90,54 @@ impl Command for Invite {
         let mut administrator = Administrator::new(self.id);
         manager.grant(&view, &mut administrator, self.grants)?;
         administrator.record_author(context.principal, &[]);
-        if let Manager::OfTenants(inviter) = &manager {
-            self.limit.total.take(context, &inviter.id.to_string())?;
-            self.limit.per_recipient.take(context, &format!("{} {}", inviter.id, self.email))?;
-        }
+        count_mail(context, &manager, &self.limit, &self.email)?;
         administrator.create(context, &self.email, self.name)?.save(context)?;
         let expires = self.link.issue(context, &manager, &mut administrator)?;
         self.mail.send(context, &self.email)?;
         let account = manager.account(&context.view(), self.id)?;
         Ok(InvitedAccount { account, link_expires: manager.is_operator().then_some(expires) })
     }
+}
+
+impl Command for ResendInvitation {
+    const NAME: &'static str = "administrators.resend_invitation";
+    const SINCE: u16 = 4;
+    type Reply = InvitedAccount;
+
+    /// Invariant: the sender manages every grant, and becomes its author. Otherwise a new link could revive the grants of
+    /// an inviter who has lost the authority for them.
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<InvitedAccount, ApplyError> {
+        let manager = Manager::of(&context.view(), context.principal)?;
+        let mut administrator = manager.find(&context.view(), self.id)?;
+        if administrator.is_active {
+            return Err(Rejection::InvitationAccepted.into());
+        }
+        if !administrator.grants.iter().all(|grant| manager.manages(grant)) {
+            return Err(Rejection::InsufficientPermissions.into());
+        }
+        let account = manager.account(&context.view(), self.id)?;
+        count_mail(context, &manager, &self.limit, &account.email)?;
+        administrator.authors.clear();
+        administrator.record_author(context.principal, &[]);
+        context.record(administrator.event(LINK_CREATED));
+        let expires = self.link.issue(context, &manager, &mut administrator)?;
+        self.mail.send(context, &account.email)?;
+        Ok(InvitedAccount { account, link_expires: manager.is_operator().then_some(expires) })
+    }
+}
+
+/// Counts an invitation in the limits of its sender.
+fn count_mail(
+    context: &mut ApplyContext<'_, '_>,
+    manager: &Manager,
+    limit: &InvitationLimits,
+    email: &str,
+) -> Result<(), ApplyError> {
+    if let Manager::OfTenants(inviter) = manager {
+        limit.total.take(context, &inviter.id.to_string())?;
+        limit.per_recipient.take(context, &format!("{} {email}", inviter.id))?;
+    }
+    Ok(())
 }
 
 impl Command for Update {

@@ -95,7 +95,8 @@ impl Manager {
         }
     }
 
-    pub(super) fn is_operator(&self) -> bool {
+    /// True if the manager may receive links.
+    pub fn is_operator(&self) -> bool {
         matches!(self, Self::Operator)
     }
 
@@ -115,11 +116,7 @@ impl Manager {
     }
 
     /// Reads an administrator whom the manager may see.
-    pub(super) fn find(
-        &self,
-        view: &View<'_>,
-        id: AdministratorId,
-    ) -> Result<Administrator, ApplyError> {
+    pub fn find(&self, view: &View<'_>, id: AdministratorId) -> Result<Administrator, ApplyError> {
         Ok(Administrator::read(view, id)?
             .filter(|found| self.sees(found))
             .ok_or(Rejection::NotFound)?)

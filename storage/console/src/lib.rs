@@ -33,7 +33,7 @@ use janua_state::identity::sessions::{Method, Session};
 use janua_state::identity::users::{Passkey, User};
 use serde::{Deserialize, Serialize};
 
-pub use self::accounts::{Invite, InvitedAccount, Remove, Update};
+pub use self::accounts::{Invite, InvitedAccount, Remove, ResendInvitation, Update};
 pub use self::dev_server::StartDevServerSession;
 pub use self::grants::{MAX_GRANTS, Manager, RequestedGrant};
 pub use self::links::{IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Redeem};
@@ -43,6 +43,7 @@ pub use self::role_losses::{AuthorshipStep, CompleteRoleLoss, EndAuthorship, Rol
 pub static CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Invite>(),
+        CommandType::of::<ResendInvitation>(),
         CommandType::of::<Update>(),
         CommandType::of::<Remove>(),
         CommandType::of::<EndAuthorship>(),

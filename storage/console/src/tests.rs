@@ -16,7 +16,8 @@ use janua_state::testing::{
 
 use crate::{
     CAPABILITY, CompleteRoleLoss, EndAuthorship, ExpireSession, Invite, IssueFirstLink, IssueLink,
-    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, RoleLoss, StartDevServerSession, Update,
+    LoginMethod, NewLink, Redeem, Remove, RequestedGrant, ResendInvitation, RoleLoss,
+    StartDevServerSession, Update,
 };
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
@@ -104,6 +105,23 @@ fn all_sessions_of_a_dev_server_belong_to_one_operator() {
     }
     let all = View::new(&world.records, CONSOLE).list::<crate::Administrator>(()).expect("a list");
     assert!(matches!(&all[..], [one] if one.id == id(1) && one.roles().is_operator()), "{all:?}");
+}
+
+#[test]
+fn a_resent_invitation_replaces_its_link_until_it_is_accepted() {
+    let mut world = new_world();
+    world.invite_operator(1);
+    let resend = |number| ResendInvitation {
+        id: id(1),
+        link: link(number),
+        mail: notice(),
+        limit: janua_state::identity::organizations::InvitationLimits::default(),
+    };
+    assert_eq!(world.administer(Principal::Operator, resend(2)), Ok(()));
+    assert_eq!(world.redeem(1), Err(Rejection::InvalidToken));
+    assert_eq!(world.redeem(2), Ok(()));
+    let late = world.administer(Principal::Operator, resend(3));
+    assert_eq!(late, Err(Rejection::InvitationAccepted));
 }
 
 #[test]

@@ -52,6 +52,47 @@ async fn a_public_server_prints_the_link_only_at_its_first_start() {
 }
 
 #[tokio::test]
+async fn without_a_mail_server_of_the_cluster_only_an_operator_invites() {
+    let node = Node::with("http.public_url", "http://id.example.com")
+        .with("outbound.allow_private_addresses", true)
+        .start()
+        .await;
+    node.configure(json!({ "mail": { "smtpUrl": "smtp://127.0.0.1:9?tls=none" } })).await;
+    let admin = Administrator::with_role(&node, "admin").await;
+    let invitation = json!({ "email": "sam@example.com", "grants": [grant("viewer", "default")] });
+    let refused = admin.send(Method::POST, ADMINISTRATORS, invitation.clone()).await;
+    assert!(refused.text.contains("ask the operator to set mail.smtp_url"), "{}", refused.text);
+    refused.expect_error(409, "mail_not_configured");
+
+    let invited =
+        node.operator(Method::POST, ADMINISTRATORS, Some(invitation)).await.expect_ok(201);
+    let resend = format!("{ADMINISTRATORS}/{}/invitation", invited.text_of("id"));
+    admin.send(Method::POST, &resend, json!({})).await.expect_error(409, "mail_not_configured");
+    let resent = node.operator(Method::POST, &resend, None).await.expect_ok(200);
+    expect_ended(&node, &invited.text_of("link.url")).await;
+    Administrator::redeem(&node.api, &resent.text_of("link.url"), "sam@example.com").await;
+}
+
+#[tokio::test]
+async fn an_admin_resends_only_an_invitation_whose_grants_they_manage() {
+    let node = Node::start().await;
+    let admin = Administrator::with_role(&node, "admin").await;
+    let other = node.create_tenant("other").await;
+    for (email, tenants, status) in [
+        ("sam@example.com", vec!["default"], 200),
+        ("kim@example.com", vec!["default", other.as_str()], 403),
+    ] {
+        let grants = Vec::from_iter(tenants.into_iter().map(|tenant| grant("viewer", tenant)));
+        let body = json!({ "email": email, "grants": grants });
+        let invited = node.operator(Method::POST, ADMINISTRATORS, Some(body)).await.expect_ok(201);
+        let resend = format!("{ADMINISTRATORS}/{}/invitation", invited.text_of("id"));
+        let resent = admin.send(Method::POST, &resend, json!({})).await;
+        assert_eq!(resent.status, status, "{}", resent.text);
+        assert!(!resent.text.contains("adl_"), "{}", resent.text);
+    }
+}
+
+#[tokio::test]
 async fn a_password_alone_creates_no_account() {
     let node = Node::start().await;
     let mut visitor = Visitor::open(&node, path_of(&printed_link(&node).expect("a link"))).await;

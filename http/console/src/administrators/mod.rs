@@ -5,7 +5,7 @@ mod confirmation;
 pub(crate) mod own;
 mod types;
 
-use janua_console_actors::Console;
+use janua_console_actors::{Console, Invitation};
 use janua_console_state::Update;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -15,6 +15,7 @@ use janua_http::request::input::{Empty, Json};
 use janua_http::response::output::{Created, Data, DoneWith};
 use janua_http::types::fields::FieldValue;
 use janua_http::types::pagination::{Filtered, ListId};
+use janua_identity::failures::Failures;
 use janua_state::frame::administrator::Role;
 
 use self::types::{
@@ -40,10 +41,14 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/admin/administrators", MANAGE, Limit::Api, list).describes("List the administrators"),
         post("/admin/administrators", MANAGE, Limit::Api, invite)
-            .describes("Invite an administrator, or add roles to the account of an address"),
+            .describes("Invite an administrator, or add roles to the account of an address")
+            .errors(&[Code::MailNotConfigured]),
+        post("/admin/administrators/{administratorId}/invitation", MANAGE, Limit::Api, resend)
+            .describes("Send an open invitation again, with a new link")
+            .errors(&[Code::MailNotConfigured]),
         patch(one, MANAGE, Limit::Api, update)
             .describes("Change the name or the roles of an administrator")
-            .errors(&[Code::LastOwner]),
+            .errors(&[Code::LastOwner, Code::PreconditionFailed]),
         delete(one, MANAGE, Limit::Api, remove)
             .describes("Remove the roles of an administrator, and with the last one the account")
             .errors(&[Code::LastOwner]),
@@ -60,7 +65,17 @@ async fn list(
     let console = Console::of(call.app.runtime()?).await?;
     let found =
         console.accounts(&call.context(), filter.email.value()?, list.request(page)?).await?;
-    let (administrators, page) = list.split(found);
+    let (accounts, page) = list.split_with(found, |account| account);
+    let mut administrators = Vec::new();
+    for account in accounts {
+        let mut last_mail = None;
+        if !account.is_active {
+            last_mail = Failures::of(console.tenant()).last_mail(&account.email).await?;
+        }
+        let mut administrator = Administrator::from(account);
+        administrator.last_mail = last_mail.map(Into::into);
+        administrators.push(administrator);
+    }
     Ok(Data(Administrators { administrators, page }))
 }
 
@@ -73,9 +88,14 @@ async fn invite(
     let name = body.name.value()?.unwrap_or_else(local_part);
     let runtime = call.app.runtime()?;
     let grants = parse_grants(runtime, &body.grants).await?;
-    let (account, link) =
-        Console::of(runtime).await?.invite(&call.context(), email, name, grants).await?;
-    Ok(Created(InvitedAdministrator { administrator: account.into(), link: link.map(Into::into) }))
+    let keeps_roles = body.keep_roles.unwrap_or_default();
+    let invitation = Invitation { email, name, grants, keeps_roles };
+    Ok(Created(Console::of(runtime).await?.invite(&call.context(), invitation).await?.into()))
+}
+
+async fn resend(call: Call, _: Empty) -> Result<Data<InvitedAdministrator>, Error> {
+    let console = Console::of(call.app.runtime()?).await?;
+    Ok(Data(console.resend_invitation(&call.context(), call.parameter(ID)?).await?.into()))
 }
 
 async fn update(
@@ -86,9 +106,14 @@ async fn update(
         Some(sent) => Some(parse_grants(call.app.runtime()?, sent).await?),
         None => None,
     };
-    let update = Update { id: call.parameter(ID)?, name: body.name.value()?, grants };
+    let id = call.parameter(ID)?;
+    let update = Update { id, name: body.name.value()?, grants };
     let console = Console::of(call.app.runtime()?).await?;
-    Ok(Data(console.update(&call.context(), update).await?.into()))
+    let context = call.context();
+    let current =
+        async { Ok(Administrator::from(console.managed_account(&context, id).await?).etag) };
+    let _permit = call.require_version(console.tenant(), id.to_string(), current).await?;
+    Ok(Data(console.update(&context, update).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<DoneWith<RemovedAdministrator>, Error> {

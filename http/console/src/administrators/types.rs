@@ -9,9 +9,11 @@ use janua_base::timestamp::Timestamp;
 use janua_console_actors::SetupLink;
 use janua_console_state::{Account, MAX_GRANTS, RequestedGrant};
 use janua_http::error::{Detail, Error};
+use janua_http::preconditions::entity_tag;
 use janua_http::response::serialize;
 use janua_http::types::fields::{Email, FieldValue, RequiredName, TenantId, string};
 use janua_http::types::pagination::PageInfo;
+use janua_http::types::resources::LastMail;
 use janua_identity::tenants::Tenants;
 use janua_state::frame::administrator::{Grant, Role};
 use janua_state::identity::authorship;
@@ -30,7 +32,7 @@ pub struct AdministratorFilter {
 
 /// Request to invite an administrator.
 #[derive(Deserialize, Validate, ToSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schema(examples(json!({
     "email": "ada@example.com", "name": "Ada", "grants": [{ "role": "support", "tenantId": "default" }]
 })))]
@@ -47,6 +49,9 @@ pub struct InviteAdministratorRequest {
     #[garde(length(min = 1, max = MAX_GRANTS), dive)]
     #[schema(min_items = 1, max_items = 1000)]
     pub grants: Vec<GrantRequest>,
+    /// If true, an address that already has a role in one of these tenants, or is an operator's, is rejected.
+    #[garde(skip)]
+    pub keep_roles: Option<bool>,
 }
 
 /// Changes to an administrator.
@@ -125,6 +130,13 @@ pub struct Administrator {
     created_at: Timestamp,
     /// Time of the last login to the console; `null` if there was none.
     last_login_at: Option<Timestamp>,
+    /// Version of the name and the grants. With it as `If-Match`, an update overwrites no other one.
+    #[schema(example = "\"q8Zr2VtLk0E\"")]
+    pub(super) etag: String,
+    /// In the list: the last email to an administrator who is `invited`. Absent otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub(super) last_mail: Option<LastMail>,
     /// True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -133,12 +145,15 @@ pub struct Administrator {
 
 impl From<Account> for Administrator {
     fn from(account: Account) -> Self {
+        let grants = Vec::from_iter(account.grants.into_iter().map(AdministratorGrant::from));
         Self {
+            etag: entity_tag(&(&account.name, &grants)),
+            last_mail: None,
             id: account.id.to_string(),
             email: account.email,
             name: account.name,
             status: if account.is_active { "active" } else { "invited" },
-            grants: account.grants.into_iter().map(AdministratorGrant::from).collect(),
+            grants,
             methods: account.methods.into_iter().map(|method| method.name()).collect(),
             created_at: account.created,
             last_login_at: account.last_login,
@@ -173,6 +188,12 @@ pub struct InvitedAdministrator {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub link: Option<AdministratorLink>,
+}
+
+impl From<(Account, Option<SetupLink>)> for InvitedAdministrator {
+    fn from((account, link): (Account, Option<SetupLink>)) -> Self {
+        Self { administrator: account.into(), link: link.map(Into::into) }
+    }
 }
 
 /// A single-use link that sets the login methods of an administrator.
