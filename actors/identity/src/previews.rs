@@ -4,9 +4,9 @@ use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
+use janua_state::composition::preview::Preview;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
-use janua_state::identity::preview::Preview;
 pub use janua_state::identity::preview::{Consequences, RoleChange};
 use janua_state::identity::users::DeleteOwnAccount;
 

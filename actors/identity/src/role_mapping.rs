@@ -4,21 +4,8 @@ use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
-use janua_state::identity::role_mapping::{Remapping, RoleMapping, RoleRules, SetRoleMapping};
+use janua_state::identity::role_mapping::{Remapping, RoleMapping, SetRoleMapping};
 use janua_state::identity::roles::RoleId;
-use janua_state::identity::users::Profile;
-
-/// Maximum number of members that a warning lists.
-const MAX_LISTED: usize = 20;
-
-/// The members who can lose rights with the first entry of a mapping.
-#[derive(Debug, Clone)]
-pub struct FirstEntryWarning {
-    /// Their accounts, as the organization may see them.
-    pub members: Vec<Profile>,
-    /// True if the organization may have further ones.
-    pub has_more: bool,
-}
 
 /// The role mappings of a tenant's organizations.
 #[derive(Clone, Copy)]
@@ -66,25 +53,6 @@ impl<'a> RoleMappings<'a> {
         groups.extend(role.map(|role| (group.to_owned(), role)));
         self.set(context, SetRoleMapping { default_role: None, groups: Some(groups) }).await?;
         Ok(())
-    }
-
-    /// Returns the warning for an organization whose mapping has no entry yet.
-    pub async fn first_entry_warning(
-        self,
-        organization: OrganizationId,
-    ) -> Result<Option<FirstEntryWarning>, RequestError> {
-        let records = self.tenant.read().await?;
-        let view = self.tenant.view(&records);
-        let rules = RoleRules::of(&view, organization)?;
-        if rules.has_entries() {
-            return Ok(None);
-        }
-        let found = rules.members_at_risk(&view, MAX_LISTED)?;
-        let mut members = Vec::new();
-        for member in &found.members {
-            members.extend(view.account_of(member)?.map(|account| account.profile));
-        }
-        Ok(Some(FirstEntryWarning { members, has_more: found.has_more }))
     }
 
     /// Runs the steps that update the roles in the organization of the request. If the request ends early, a background

@@ -21,6 +21,7 @@ mod password_reset;
 mod passwords;
 mod phones;
 mod pictures;
+mod previews;
 pub mod product_events;
 mod roles;
 pub mod service;

@@ -9,6 +9,11 @@ import { server } from './support/node.js';
 const WITHOUT_METHOD = {
   'the method `update` sends the equivalent PATCH request': ['PUT /organizations/{orgId}', 'PUT /webhooks/{webhookId}'],
   'only the console has the cookie of an administrator': [/ \/admin\/me\b/],
+  'they serve the dialogs of the console': [
+    'GET /users/{userId}/preview',
+    'POST /admin/administrators/{administratorId}/invitation',
+    'POST /tenant/previews',
+  ],
   'only browsers post the response of a SAML identity provider': ['POST /auth/saml/{tenantId}/{connectionId}/acs'],
   'only browsers load the interactive documentation': [/^GET \/docs\b/],
   'only phones load the files that name the apps': [

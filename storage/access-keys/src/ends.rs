@@ -10,7 +10,7 @@ use janua_state::frame::event::{Detail, PendingEvent};
 use janua_state::frame::notice::Item;
 use janua_state::frame::view::View;
 use janua_state::identity::callbacks::Callbacks;
-use janua_state::identity::organizations::{Member, Withdrawal, credential_withdrawal};
+use janua_state::identity::organizations::{Withdrawal, credential_withdrawal};
 use janua_state::identity::preview::Consequences;
 use janua_state::identity::sessions::{EndReason, ProviderEnd};
 
@@ -32,7 +32,6 @@ pub(crate) const CALLBACKS: Callbacks = Callbacks {
     end_provider: Some(end_provider),
     assign_provider: Some(assign_provider),
     withdraw_credentials: Some(withdraw),
-    list_credentials: Some(names),
     describe_end: Some(describe_end),
     personal_key: Some(crate::verification::personal_key),
     ..Callbacks::NONE
@@ -156,15 +155,4 @@ fn describe_end(
         found.access_keys.extend(view.get::<AccessKey>(hash)?.map(|key| key.name));
     }
     Ok(())
-}
-
-/// The names of the organization's keys that end with a member.
-fn names(view: &View<'_>, member: &Member) -> Result<Vec<String>, StorageError> {
-    let mut names = Vec::new();
-    for OrganizationKey(hash, author) in view.list::<OrganizationKey>(member.organization)? {
-        if author == Some(member.user) {
-            names.extend(view.get::<AccessKey>(hash)?.map(|key| key.name));
-        }
-    }
-    Ok(names)
 }

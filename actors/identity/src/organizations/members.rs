@@ -81,12 +81,6 @@ impl<'a> Members<'a> {
         self.describe(member.ok_or(Rejection::NotFound)?).await
     }
 
-    /// Returns the names of the credentials that end with a member.
-    pub async fn credentials(self, member: &Member) -> Result<Vec<String>, RequestError> {
-        let records = self.tenant.read().await?;
-        Ok(self.tenant.view(&records).credentials_of(member)?)
-    }
-
     /// Reads the state of the directory that provisions an organization's members.
     pub async fn directory_status(
         self,

@@ -104,7 +104,7 @@ impl RoleInfo {
 }
 
 /// Returns the id of a role that can be changed.
-pub async fn custom(tenant: &TenantRef, id: RoleId) -> Result<CustomRoleId, RequestError> {
+pub async fn custom_role_id(tenant: &TenantRef, id: RoleId) -> Result<CustomRoleId, RequestError> {
     let message = match id {
         RoleId::Custom(id) => return Ok(id),
         RoleId::System(_) => "is a system role, which cannot be changed",
@@ -213,8 +213,12 @@ impl<'a> Roles<'a> {
         changes: RoleChanges,
     ) -> Result<RoleInfo, RequestError> {
         let RoleChanges { name, description, permissions } = changes;
-        let update =
-            UpdateRole { id: custom(self.tenant, id).await?, name, description, permissions };
+        let update = UpdateRole {
+            id: custom_role_id(self.tenant, id).await?,
+            name,
+            description,
+            permissions,
+        };
         let role = self.tenant.propose(context, update).await?;
         let records = self.tenant.read().await?;
         let counts = self.tenant.view(&records).member_counts(organization)?;
@@ -223,7 +227,7 @@ impl<'a> Roles<'a> {
 
     /// Deletes a role of the organization of the request.
     pub async fn delete(self, context: &Context, id: RoleId) -> Result<(), RequestError> {
-        let id = custom(self.tenant, id).await?;
+        let id = custom_role_id(self.tenant, id).await?;
         self.tenant.propose(context, DeleteRole { id }).await
     }
 

@@ -59,6 +59,10 @@ fn endpoints() -> Vec<Endpoint> {
         ),
         get("/tenant/failures", READ, Limit::Api, super::failures::show)
             .describes("Get the external systems that fail, with their causes"),
+        post("/tenant/previews", WRITE, Limit::Api, crate::previews::of_rights)
+            .describes("List what would end with a change of a member, a role or a role mapping")
+            .errors(&[Code::OrganizationNotFound, Code::LastOwner, Code::FeatureNotEnabled])
+            .reads(),
         post("/tenant/import", WRITE, Limit::Api, crate::users::import::tenant)
             .describes("Import or update permissions, organizations, roles and users, one JSON object per line"),
         post("/tenant/mail/test", WRITE, Limit::Api, crate::mail::test_own)

@@ -12,8 +12,9 @@ use janua_http::request::query::Query;
 use janua_http::response::output::{Accepted, Data, Done};
 use janua_http::types::pagination::{ListId, PageQuery};
 use janua_http::types::resources::{
-    LoginBlocker, ManagedUser, Passkey, PasskeyList, SecondFactorStatus, Session,
+    LastMail, LoginBlocker, ManagedUser, Passkey, PasskeyList, SecondFactorStatus, Session,
 };
+use janua_identity::failures::Failures;
 use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
 use janua_identity::password_reset::PasswordReset;
 use janua_identity::sessions::Sessions;
@@ -38,6 +39,9 @@ pub fn endpoints() -> Vec<Endpoint> {
         ),
         get("/users/{userId}/login-check", READ, Limit::Api, check_login)
             .describes("List the rules that refuse a login of a user"),
+        get("/users/{userId}/preview", SUPPORT, Limit::Api, crate::previews::of_account)
+            .describes("List what would end with the deletion, suspension or reset of a user")
+            .errors(&[Code::LastOwner]),
         get("/users/{userId}/export", SUPPORT, Limit::Api, super::export::export_user)
             .describes("Export all data about a user"),
         get("/users/{userId}/mfa", READ, Limit::Api, second_factors)
@@ -79,7 +83,12 @@ async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
     let sessions = Sessions::of(tenant).list(id, &PageRequest::all()).await?;
     let sessions = sessions.try_filter_map(|one| Session::of(&call, one, None).map(Some))?;
     let organizations = organizations_of(&call, id, PageRequest::all()).await?;
+    let last_mail = match user.profile.email() {
+        Some(email) => Failures::of(tenant).last_mail(email).await?,
+        None => None,
+    };
     Ok(Data(UserOverview {
+        last_mail: last_mail.map(LastMail::from),
         user: ManagedUser::of(tenant, user),
         mfa: methods.factors.into(),
         passkeys: methods.passkeys.into_iter().map(Into::into).collect(),
@@ -244,6 +253,10 @@ pub struct UserOverview {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_connection_failure: Option<FailedConnectionLogin>,
+    /// The last email to the user. Absent if there is none, or if the link of a sent one has expired.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    last_mail: Option<LastMail>,
 }
 
 /// A failed login through a connection. Most happen before the provider has identified a user.

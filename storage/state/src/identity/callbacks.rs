@@ -64,8 +64,6 @@ pub struct Callbacks {
     pub object_name: Option<ObjectName>,
     /// Withdraws the credentials that have lost the authority of their author. It reports like `disable_authored`.
     pub withdraw_credentials: Option<DisableAuthored>,
-    /// Returns the names of the credentials that end with a member, for the page that removes the member.
-    pub list_credentials: Option<ListCredentials>,
     /// Adds the credential that an event reports as ended to a preview. It reads the records before the change.
     pub describe_end: Option<DescribeEnd>,
     /// Lists the capability's dependencies that are in use and fail. It only reads, and never runs in `apply`.
@@ -117,7 +115,6 @@ type ChangeRelyingParty = fn(&mut ApplyContext<'_, '_>) -> Result<(), ApplyError
 type ReadDirectoryStatus =
     fn(&View<'_>, OrganizationId, Timestamp) -> Result<DirectoryStatus, StorageError>;
 type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
-type ListCredentials = fn(&View<'_>, &Member) -> Result<Vec<String>, StorageError>;
 type DescribeEnd = fn(&View<'_>, &PendingEvent, &mut Consequences) -> Result<(), StorageError>;
 type ListFailures = fn(&View<'_>, Timestamp) -> Result<Vec<DependencyFailure>, StorageError>;
 type ObjectName = fn(&View<'_>, &str) -> Result<Option<String>, StorageError>;
@@ -143,7 +140,6 @@ impl Callbacks {
         list_authored: None,
         object_name: None,
         withdraw_credentials: None,
-        list_credentials: None,
         describe_end: None,
         list_failures: None,
         is_provisioned: None,
@@ -339,15 +335,6 @@ impl View<'_> {
         declared(|callbacks| callbacks.object_name)
             .find_map(|callback| callback(self, id).transpose())
             .transpose()
-    }
-
-    /// The names of the credentials of extensions that end with a member.
-    pub fn credentials_of(&self, member: &Member) -> Result<Vec<String>, StorageError> {
-        let mut names = Vec::new();
-        for callback in declared(|callbacks| callbacks.list_credentials) {
-            names.extend(callback(self, member)?);
-        }
-        Ok(names)
     }
 
     pub(crate) fn describe_end(

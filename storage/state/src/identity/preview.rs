@@ -1,30 +1,15 @@
-//! Previews: a change runs on a draft of the records, and its events show what would end with it.
-//!
-//! Decision: a confirmation has no copy of the rules. A copy would miss the next thing that ends with a member or a role.
-
-use std::collections::VecDeque;
-use std::net::IpAddr;
+//! The result of a preview: the things that would end with a change, as its events report them.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_base::transaction::Transaction;
 
-use crate::frame::authorization::{Authorization, Principal};
-use crate::frame::command::{ApplyError, Command};
-use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
-use crate::frame::feature_set::Features;
-use crate::frame::job::{QueuedJob, RunJobs};
-use crate::frame::record::{self, Record};
 use crate::frame::view::View;
-use crate::identity::organizations::{self, Invitation, Member, Organization, Removal};
+use crate::identity::organizations::{self, Invitation, Member, Organization};
 use crate::identity::role_mapping::{self, RoleRules};
 use crate::identity::roles::RoleId;
-use crate::identity::users::{Erasure, Profile};
-
-/// Maximum number of steps of background jobs that a preview runs.
-const MAX_STEPS: usize = 10;
+use crate::identity::users::{Profile, User};
 
 /// Maximum length of each list of members.
 const MAX_MEMBERS: usize = 50;
@@ -46,6 +31,8 @@ pub struct Consequences {
     pub role_changes: Vec<RoleChange>,
     /// The members who would lose rights at their next single sign-on, unless their groups give these rights.
     pub at_next_login: Vec<Profile>,
+    /// True if the pending change of an account's email address would end. A change in an organization never reports it.
+    pub ends_email_change: bool,
     /// True if the change affects more than these lists show.
     pub has_more: bool,
 }
@@ -62,81 +49,39 @@ pub struct RoleChange {
     pub loses_rights: bool,
 }
 
-/// The request for which a change is previewed.
-#[derive(Debug, Clone)]
-pub struct Preview {
-    pub authorization: Authorization,
-    pub now: Timestamp,
-    /// IP address of the client.
-    pub address: Option<IpAddr>,
-    /// See [`Proposal`](crate::frame::command::Proposal).
-    pub default_self_service: Features,
-}
-
-impl Preview {
-    /// Runs a change and its background jobs on a draft. Returns the rejection of a change that would fail.
-    pub fn run(
-        &self,
-        view: &View<'_>,
-        change: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<(), ApplyError>,
-    ) -> Result<Consequences, ApplyError> {
-        let mut draft = Transaction::new(view.records);
-        let mut events = Vec::new();
-        let mut jobs = VecDeque::new();
-
-        let mut context = ApplyContext::new(&mut draft, view.tenant, self.now, &self.authorization);
-        context.address = self.address;
-        context.default_self_service = self.default_self_service;
-        self.authorization.verify(&context)?;
-        change(&mut context)?;
-        finish_entry(&mut context, &mut events, &mut jobs)?;
-
-        let system = Authorization::from(Principal::System);
-        for _ in 0..MAX_STEPS {
-            let Some(job) = jobs.pop_front() else { break };
-            let mut context = ApplyContext::new(&mut draft, view.tenant, self.now, &system);
-            RunJobs(vec![job]).apply(&mut context)?;
-            finish_entry(&mut context, &mut events, &mut jobs)?;
-        }
-
-        let after = View::new(&draft, view.tenant);
-        let mut found = Consequences { has_more: !jobs.is_empty(), ..Consequences::default() };
-        for event in &events {
-            found.add(view, &after, event)?;
+impl Consequences {
+    /// Compares the records before and after a change, for the things that its events name.
+    pub(crate) fn of(
+        before: &View<'_>,
+        after: &View<'_>,
+        events: &[PendingEvent],
+    ) -> Result<Self, StorageError> {
+        let mut found = Self::default();
+        for event in events {
+            found.add(before, after, event)?;
         }
         let remapped = events.iter().find(|event| event.event_type == role_mapping::CHANGED);
         if let Some(organization) = remapped.and_then(|event| event.organization) {
-            found.add_members_at_risk(&after, organization)?;
+            found.add_members_at_risk(after, organization)?;
         }
         Ok(found)
     }
-}
 
-/// Accepts the changes of one entry into the draft, and collects its events and the jobs that it has left.
-fn finish_entry(
-    context: &mut ApplyContext<'_, '_>,
-    events: &mut Vec<PendingEvent>,
-    jobs: &mut VecDeque<QueuedJob>,
-) -> Result<(), StorageError> {
-    context.update_users()?;
-    events.extend(context.take_events().into_iter().map(|(_, event)| event));
-    for (key, value) in context.transaction.writes() {
-        if let Some(value) = value
-            && record::type_of(key).is_some_and(|(_, kind)| kind == QueuedJob::KIND)
-        {
-            let job: QueuedJob = record::decode(value)?;
-            // These two take long, and only remove the records of what has already ended.
-            if !job.id.is::<Erasure>() && !job.id.is::<Removal>() {
-                jobs.push_back(job);
-            }
+    /// Notes the end of a user's pending change of the email address.
+    pub(crate) fn add_email_change(
+        &mut self,
+        before: &View<'_>,
+        after: &View<'_>,
+        user: UserId,
+        now: Timestamp,
+    ) -> Result<(), StorageError> {
+        if let Some((old, new)) = before.get::<User>(user)?.zip(after.get::<User>(user)?) {
+            let was_pending = old.profile.pending_email.is_some_and(|one| one.expires > now);
+            self.ends_email_change |= was_pending && new.profile.pending_email.is_none();
         }
+        Ok(())
     }
-    context.accept();
-    context.transaction.reset_read_bytes();
-    Ok(())
-}
 
-impl Consequences {
     /// Adds the thing that an event reports as ended or changed, if there is one.
     fn add(
         &mut self,
