@@ -60,6 +60,19 @@ fn forms_keep_their_input_and_take_effect_once() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn no_form_undoes_the_change_of_a_colleague() {
+    pass("colleagues.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium, Node.js and Python"]
+fn the_console_reports_only_what_has_happened() {
+    require(Requirement::Pip);
+    pass("reports.test.mjs");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn an_old_login_is_confirmed_in_a_dialog() {
     pass("confirmation.test.mjs");
 }

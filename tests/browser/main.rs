@@ -22,4 +22,5 @@ mod providers;
 mod saml;
 mod second_factor;
 mod setup;
+mod tabs;
 mod verified_email;

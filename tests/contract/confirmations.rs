@@ -12,7 +12,7 @@ const WITHOUT_CONFIRMATION: [(&str, &str); 9] = [
     (r#"value="unassign""#, "the same page assigns the role again"),
     (r#"value="unmap-group""#, "the same page maps the group again"),
     (r#"value="disable""#, "the form asks for a code"),
-    ("page.t.domains_remove_anyway", "it is the answer to a question of the server"),
+    ("question.label", "it is the answer to a question of the server"),
     ("page.t.delete_title", "the form has a checkbox, which the server checks"),
     ("page.t.organization_delete ", "the form has a checkbox, which the server checks"),
 ];

@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use fantoccini::actions::{InputSource, KeyAction, KeyActions};
+use fantoccini::wd::WindowHandle;
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
 use reqwest::Method;
@@ -103,6 +104,28 @@ impl Browser {
     pub async fn open(&self, path: &str) {
         let url = format!("{}{path}", self.base);
         self.client.goto(&url).await.unwrap_or_else(|error| panic!("{url}: {error}"));
+    }
+
+    /// Loads the current page again. After a `POST`, the browser would repeat it.
+    pub async fn reload(&self) {
+        self.client.refresh().await.expect("a reload");
+    }
+
+    /// Presses Back.
+    pub async fn back(&self) {
+        self.client.back().await.expect("an earlier page");
+    }
+
+    /// Continues in a new tab, and returns the one that it leaves.
+    pub async fn open_tab(&self) -> WindowHandle {
+        let left = self.client.window().await.expect("a tab");
+        self.switch_to(self.client.new_window(true).await.expect("a new tab").handle).await;
+        left
+    }
+
+    /// Continues in another tab.
+    pub async fn switch_to(&self, tab: WindowHandle) {
+        self.client.switch_to_window(tab).await.expect("an open tab");
     }
 
     /// Returns the current URL, without the origin of the node.

@@ -4,15 +4,46 @@
 use std::collections::BTreeMap;
 
 use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use janua_base::ids::UserId;
 use reqwest::Method;
 use reqwest::header::{ACCEPT, ACCEPT_LANGUAGE, COOKIE, SET_COOKIE};
 
 use crate::node::{Api, Node, answer};
 use crate::response::Response;
 
-/// The token in the forms of a browser whose cookie `janua-form` is `f`.
+/// The token in the forms of a browser without a session, whose cookie `janua-form` is `f`.
 pub const FORM_TOKEN: &str = "acTYRvh7HBUwbgVQ53F3Mg";
+
+/// Returns the token in the forms of a browser with this `Cookie` header, which has the cookies of one tenant.
+pub fn form_token(cookies: &str) -> String {
+    let value = |prefix: &str| {
+        let mut pairs = cookies.split("; ").filter_map(|pair| pair.split_once('='));
+        pairs.find(|(name, _)| name.starts_with(prefix)).map(|(_, value)| value)
+    };
+    let user = value("janua-session").and_then(|cookie| {
+        let bytes = URL_SAFE_NO_PAD.decode(cookie.splitn(3, '_').nth(2)?).ok()?;
+        Some(UserId::from_bytes(*bytes.first_chunk()?).to_string())
+    });
+    janua_pages::form::token(value("janua-form").unwrap_or_default(), &user.unwrap_or_default())
+}
+
+/// A form of a page that is posted.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Form {
+    pub address: String,
+    /// The hidden fields.
+    pub fields: BTreeMap<String, String>,
+    /// The name and the value of each button that has them.
+    pub buttons: Vec<(String, String)>,
+}
+
+impl Form {
+    /// Returns the path that receives the form.
+    pub fn path(&self) -> &str {
+        self.address.split('?').next().unwrap_or_default()
+    }
+}
 
 /// A browser without scripts; a clone is another tab.
 #[derive(Clone)]
@@ -20,6 +51,8 @@ pub struct Visitor {
     api: Api,
     cookies: BTreeMap<String, String>,
     language: String,
+    /// Address of the last page that it has opened or was redirected to.
+    pub address: String,
     /// The current page.
     pub page: Response,
 }
@@ -44,7 +77,8 @@ impl Visitor {
         let page = api.get("/health/live").await;
         let api = api.clone();
         let language = language.to_owned();
-        let mut visitor = Self { api, cookies: BTreeMap::new(), language, page };
+        let mut visitor =
+            Self { api, cookies: BTreeMap::new(), language, address: String::new(), page };
         visitor.go_to(path).await;
         visitor
     }
@@ -84,18 +118,46 @@ impl Visitor {
 
     /// Opens a page, and follows redirects to other hosted pages.
     pub async fn go_to(&mut self, path: &str) {
+        self.address = path.into();
         let request = self.request(Method::GET, path);
         self.receive(request).await;
         self.follow().await;
     }
 
+    /// Opens the current page again.
+    pub async fn reload(&mut self) {
+        self.go_to(&self.address.clone()).await;
+    }
+
+    /// Takes the cookies of another tab, as the tabs of a real browser share them.
+    pub fn share_cookies(&mut self, tab: &Self) {
+        self.cookies = tab.cookies.clone();
+    }
+
     /// Posts the form with this action, with its hidden fields and these values.
     pub async fn post_form(&mut self, action: &str, fields: &[(&str, &str)]) {
-        let (address, hidden) = self.form(action);
-        let mut body: BTreeMap<String, String> = hidden;
+        let mut forms = self.forms().into_iter();
+        let form = forms.find(|form| form.path() == action);
+        let form = form.unwrap_or_else(|| panic!("no form for {action}: {}", self.page.text));
+        self.post(&form, fields).await;
+    }
+
+    /// Posts any form, with its hidden fields and these values.
+    pub async fn post(&mut self, form: &Form, fields: &[(&str, &str)]) {
+        let mut body = form.fields.clone();
         body.extend(fields.iter().map(|(name, value)| ((*name).into(), (*value).into())));
-        let request = self.request(Method::POST, &address).header("Sec-Fetch-Site", "same-origin");
+        let request =
+            self.request(Method::POST, &form.address).header("Sec-Fetch-Site", "same-origin");
         self.receive(request.header("Content-Type", FORM).body(encoded(&body))).await;
+    }
+
+    /// Presses the button below the consequences of a change.
+    pub async fn confirm(&mut self) {
+        self.expect_text("Nothing has been changed yet.");
+        let (_, question) = self.page.text.split_once("role=\"alert\"").expect("a question");
+        let form = forms_in(question).swap_remove(0);
+        self.post(&form, &[]).await;
+        self.follow().await;
     }
 
     /// Posts a form, and follows redirects to other hosted pages.
@@ -106,12 +168,17 @@ impl Visitor {
 
     /// Creates a request with the headers of a browser.
     pub fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
-        let cookies: Vec<_> =
-            self.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        let cookies = self.cookie_header();
         let request = self.api.request(method, path);
         let request = request.header(ACCEPT, "text/html,*/*;q=0.8");
         let request = request.header(ACCEPT_LANGUAGE, &self.language);
-        if cookies.is_empty() { request } else { request.header(COOKIE, cookies.join("; ")) }
+        if cookies.is_empty() { request } else { request.header(COOKIE, cookies) }
+    }
+
+    /// Returns the `Cookie` header of its requests.
+    pub fn cookie_header(&self) -> String {
+        Vec::from_iter(self.cookies.iter().map(|(name, value)| format!("{name}={value}")))
+            .join("; ")
     }
 
     /// Sends a request, and stores its page and cookies.
@@ -140,12 +207,19 @@ impl Visitor {
         }
     }
 
-    async fn follow(&mut self) {
+    /// Follows redirects to other hosted pages, and to the forms of the console.
+    pub async fn follow(&mut self) {
         while self.page.status == 303 {
-            let path = self.page.header("location").to_owned();
-            assert!(path.starts_with("/ui/"), "it leads out of the house: {path}");
-            let request = self.request(Method::GET, &path);
-            self.receive(request).await;
+            let path = absolute(self.page.header("location"));
+            let is_form = ["/ui/", "/tenants/", "/console/s", "/console/p"]
+                .iter()
+                .any(|it| path.starts_with(it));
+            if !is_form && path.starts_with("/console/") {
+                return;
+            }
+            assert!(is_form, "it leads out of the house: {path}");
+            self.receive(self.request(Method::GET, &path)).await;
+            self.address = path;
         }
     }
 
@@ -216,30 +290,34 @@ impl Visitor {
         found.unwrap_or_else(|| panic!("no link to {path}: {}", self.page.text))
     }
 
-    /// Returns the URL and the hidden fields of the form with this action.
-    #[track_caller]
-    fn form(&self, action: &str) -> (String, BTreeMap<String, String>) {
-        let forms = self.page.text.split("<form ").skip(1);
-        let mut forms = forms.filter_map(|form| {
-            let address = unescaped(attribute(form, "action")?);
-            // Only the console has relative addresses.
-            let relative = address.strip_prefix("./").map(|page| format!("/console/{page}"));
-            let address = relative.unwrap_or(address);
-            let is_posted = attribute(form, "method") == Some("post");
-            let is_it = is_posted && address.split('?').next() == Some(action);
-            is_it.then(|| (address, form.split("</form>").next().unwrap_or_default()))
-        });
-        let found = forms.next();
-        let (address, form) =
-            found.unwrap_or_else(|| panic!("no form for {action}: {}", self.page.text));
-        let inputs =
-            form.split("<input ").skip(1).filter(|input| input.contains("type=\"hidden\""));
-        let fields = inputs.filter_map(|input| {
-            let value = attribute(input, "value").unwrap_or_default();
-            Some((attribute(input, "name")?.to_owned(), unescaped(value)))
-        });
-        (address, fields.collect())
+    /// Returns the forms of the page that are posted.
+    pub fn forms(&self) -> Vec<Form> {
+        forms_in(&self.page.text)
     }
+}
+
+fn forms_in(html: &str) -> Vec<Form> {
+    let forms =
+        html.split("<form ").skip(1).filter(|form| attribute(form, "method") == Some("post"));
+    let forms = forms.filter_map(|form| {
+        let form = form.split("</form>").next()?;
+        let named = |tag: &str| {
+            let value = attribute(tag, "value").unwrap_or_default();
+            Some((attribute(tag, "name")?.to_owned(), unescaped(value)))
+        };
+        let hidden = |input: &&str| attribute(input, "type") == Some("hidden");
+        Some(Form {
+            address: absolute(&unescaped(attribute(form, "action")?)),
+            fields: form.split("<input ").skip(1).filter(hidden).filter_map(named).collect(),
+            buttons: form.split("<button").skip(1).filter_map(named).collect(),
+        })
+    });
+    forms.collect()
+}
+
+/// Only the console has relative addresses.
+fn absolute(address: &str) -> String {
+    address.strip_prefix("./").map_or(address.into(), |page| format!("/console/{page}"))
 }
 
 const FORM: &str = "application/x-www-form-urlencoded";

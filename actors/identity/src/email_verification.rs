@@ -11,15 +11,18 @@ use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
+use janua_state::features::last_mail::{LastMail, MailState};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::level::Bucket;
 use janua_state::frame::limits::ActionLimit;
 use janua_state::frame::outbox::{OutgoingMessage, TokenMail};
 use janua_state::identity::email_verification::{
-    AccountProof, Confirm, Confirmation, MailRequested, Request, RequestChange, Send, Verification,
+    AccountProof, Confirm, Confirmation, EarlierEmail, MailRequested, Request, RequestChange, Send,
+    Verification,
 };
 use janua_state::identity::users::{Profile, User};
 
+use crate::failures::{DELIVERY_CHECK, Failures, MAX_DELIVERY_WAIT};
 use crate::passwords::Passwords;
 use crate::reauthentication::Reauthentication;
 
@@ -172,6 +175,29 @@ impl<'a> EmailVerification<'a> {
             Ok(PreparedCommand::new(&confirm)?.with_permit(permit))
         });
         Ok(confirmed.await?.reply)
+    }
+
+    /// Returns the last mail to an address. It waits briefly for the first attempt.
+    pub async fn await_mail(self, email: &str) -> Result<Option<LastMail>, RequestError> {
+        let started = tokio::time::Instant::now();
+        loop {
+            let mail = Failures::of(self.tenant).last_mail(email).await?;
+            let is_queued = mail.is_some_and(|mail| mail.state == MailState::Queued);
+            if !is_queued || started.elapsed() >= MAX_DELIVERY_WAIT {
+                return Ok(mail);
+            }
+            tokio::time::sleep(DELIVERY_CHECK).await;
+        }
+    }
+
+    /// Rejects a link that was used or has expired. It stays valid otherwise.
+    pub async fn require_unused(self, token: &Secret) -> Result<(), RequestError> {
+        match self.tenant.unused_token::<Verification>(&token.hash()).await {
+            Err(RequestError::Rejected(Rejection::InvalidToken, _)) => {
+                self.tenant.unused_token::<EarlierEmail>(&token.hash()).await.map(drop)
+            }
+            found => found.map(drop),
+        }
     }
 
     /// Returns the account of a valid token, if the client has yet to prove that it uses the account.

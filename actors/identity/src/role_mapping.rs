@@ -41,20 +41,6 @@ impl<'a> RoleMappings<'a> {
         Ok(mapping)
     }
 
-    /// Changes one entry, with the errors of [`Self::set`]. `None` removes the entry.
-    pub async fn set_group(
-        self,
-        context: &Context,
-        group: &str,
-        role: Option<RoleId>,
-    ) -> Result<(), RequestError> {
-        let mut groups = self.get(context.organization()?).await?.groups;
-        groups.remove(group);
-        groups.extend(role.map(|role| (group.to_owned(), role)));
-        self.set(context, SetRoleMapping { default_role: None, groups: Some(groups) }).await?;
-        Ok(())
-    }
-
     /// Runs the steps that update the roles in the organization of the request. If the request ends early, a background
     /// job completes them.
     pub async fn complete_remapping(self, context: &Context) -> Result<(), RequestError> {

@@ -8,7 +8,7 @@ use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::email::EmailAddress;
-use janua_base::ids::ConnectionId;
+use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::secret::{Purpose, Secret};
 use janua_identity::role_mapping::RoleMappings;
 use janua_identity::single_sign_on::{ConnectionKind, ConnectionUpdate, Connections};
@@ -22,7 +22,7 @@ use janua_state::frame::authorization::Authorization;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::{Feature, Features};
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::Organization;
+use janua_state::identity::organizations::{Member, Organization};
 use janua_state::identity::single_sign_on::{Connection, Domain, TestLogin};
 
 /// Validity of a setup link.
@@ -100,6 +100,27 @@ impl<'a> SetupLinks<'a> {
             Ok(PreparedCommand::new(&create)?.with_secrets(url))
         });
         created.await?.with_secrets()
+    }
+
+    /// Returns the links of an organization that work, each with the login name of its author if that is a member.
+    pub async fn list(
+        self,
+        organization: OrganizationId,
+    ) -> Result<Vec<(SetupLink, Option<String>)>, RequestError> {
+        let records = self.tenant.read().await?;
+        let view = self.tenant.view(&records);
+        let now = self.tenant.node().clock.now();
+        let mut links = Vec::new();
+        for link in view.list::<SetupLink>(organization)? {
+            if now < link.expires && SetupLink::is_live(&view, organization, link.token, now)? {
+                let author = link.author.map(|user| view.get::<Member>((organization, user)));
+                let author = author.transpose()?.flatten().map(|member| view.account_of(&member));
+                let name = author.transpose()?.flatten().map(|it| it.profile.login_name().into());
+                links.push((link, name));
+            }
+        }
+        links.sort_by_key(|(link, _)| link.expires);
+        Ok(links)
     }
 
     /// Returns the state of the setup that a link permits.

@@ -10,14 +10,14 @@ use janua_actors::session::{LoggedIn, MAX_COOKIE_LIFETIME, SessionCookie};
 use janua_http::browser::language;
 use janua_http::call::Call;
 use janua_http::caller::ConsoleCookie;
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::response::output::Raw;
 use janua_pages::form;
-use janua_pages::form_errors::{FormErrors, minutes};
+use janua_pages::form::address::{target, with_query};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::page::{html, see_other};
-use janua_pages::texts::{Catalogue, fill};
+use janua_pages::texts::Catalogue;
 use url::form_urlencoded;
 
 use crate::assets::Bundle;
@@ -72,14 +72,16 @@ impl Page {
             Some(cookie) => cookie.expose().into(),
             None => URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>()),
         };
-        page.frame.form_token = form::token(&page.browser_secret);
+        let administrator = call.administrator().map(|one| one.id.to_string()).unwrap_or_default();
+        page.frame.form_token = form::token(&page.browser_secret, &administrator);
+        page.frame.add_refusal(&call.app, &call.headers, &call.query, page.has_cookie);
         page
     }
 
     /// Creates the page of a submitted form, if the form was issued to this browser.
     pub fn posted(call: &Call, token: &str) -> Result<Self, Error> {
         let page = Self::of(call);
-        form::guard(&call.headers, page.has_cookie.then_some(&page.browser_secret), token)?;
+        form::guard(&call.headers, &page.frame.form_token, token)?;
         Ok(page)
     }
 
@@ -90,15 +92,23 @@ impl Page {
         if !self.view.is_empty() {
             query.append_pair("return", &self.view);
         }
-        let query = query.finish();
-        let separator = if query.is_empty() { "" } else { "?" };
-        format!("{}{name}{separator}{query}", self.root)
+        with_query(&format!("{}{name}", self.root), &query.finish())
+    }
+
+    /// Returns the address of another page with a further parameter.
+    pub fn to_with(&self, name: &str, parameter: &str, value: &str) -> String {
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        with_query(&self.to(name), &query.append_pair(parameter, value).finish())
+    }
+
+    /// Returns the target of a form that is sent to `name`, on the page with this address.
+    pub fn action(&self, name: &str, address: impl AsRef<str>) -> String {
+        target(&self.to(name), address.as_ref())
     }
 
     /// Returns the address of the login page that explains the need for a recent login.
     pub fn to_reauthentication(&self) -> String {
-        let address = self.to("sign-in");
-        format!("{address}{}reauthenticate=1", if address.contains('?') { '&' } else { '?' })
+        self.to_with("sign-in", "reauthenticate", "1")
     }
 
     /// Returns the address of the view from which the visitor has come.
@@ -106,41 +116,9 @@ impl Page {
         format!("{}{}", self.root, self.view)
     }
 
-    /// Adds an error to the page and returns the status of the response. Returns the error itself if the visitor cannot
-    /// correct it.
-    pub fn add_error(&mut self, error: Error) -> Result<StatusCode, Error> {
-        let status = error.code().status();
-        self.frame.form_errors = match error.code() {
-            // The texts of the hosted pages suggest a password reset, which administrators do not have.
-            Code::AccountLocked => {
-                FormErrors::general(fill(&self.frame.t.console.locked, "number", &minutes(&error)))
-            }
-            Code::EmailAlreadyExists => {
-                FormErrors::field(&self.frame.t, "email", &self.frame.t.console.email_taken)
-            }
-            _ => FormErrors::explain(error, &self.frame)?,
-        };
-        Ok(status)
-    }
-
-    /// Adds the general error for a failed passkey, and returns the status of the response.
-    pub fn add_passkey_error(&mut self, error: Error) -> Result<StatusCode, Error> {
-        let status = error.code().status();
-        if status.is_server_error() || error.code() == Code::EmailAlreadyExists {
-            return self.add_error(error);
-        }
-        self.frame.form_errors = FormErrors::general(&self.frame.t.passkey_failed);
-        Ok(status)
-    }
-
     /// Renders a template into a response.
-    pub fn show(
-        &self,
-        call: &Call,
-        status: StatusCode,
-        template: &impl Template,
-    ) -> Result<Raw, Error> {
-        let mut response = html(status, &self.frame, template)?;
+    pub fn show(&self, call: &Call, template: &impl Template) -> Result<Raw, Error> {
+        let mut response = html(StatusCode::OK, &self.frame, template)?;
         if !self.has_cookie
             && let Some(cookie) = ConsoleCookie::Form.set(&call.app, &self.browser_secret, FORM_TTL)
         {

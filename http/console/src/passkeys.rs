@@ -1,7 +1,6 @@
 //! The page on which an administrator adds a passkey.
 
 use askama::Template;
-use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
@@ -9,7 +8,7 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Data, Raw};
 use janua_http::types::webauthn::{CreationOptions, Selection};
 use janua_identity::passkeys::Passkeys;
-use janua_pages::passkeys::attested;
+use janua_pages::passkeys::{attested, explain};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -45,7 +44,7 @@ struct PasskeyForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call);
-    page.show(&call, StatusCode::OK, &AddPasskey { page: &page })
+    page.show(&call, &AddPasskey { page: &page })
 }
 
 async fn challenge(
@@ -60,7 +59,7 @@ async fn challenge(
 }
 
 async fn add(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, &form.form_token)?;
+    let page = Page::posted(&call, &form.form_token)?;
     let user = user(&call).await?;
     let registered = async {
         let attested = attested(&call, &form.credential)?;
@@ -68,11 +67,6 @@ async fn add(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
             .complete_registration(&call.context(), &user, attested)
             .await?)
     };
-    match registered.await {
-        Ok((_, cookie)) => page.resume(&call, cookie),
-        Err(error) => {
-            let status = page.add_passkey_error(error)?;
-            page.show(&call, status, &AddPasskey { page: &page })
-        }
-    }
+    let (_, cookie) = registered.await.map_err(|error| explain(&page.frame, error))?;
+    page.resume(&call, cookie)
 }

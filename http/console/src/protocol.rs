@@ -10,8 +10,11 @@ use janua_http::error::{Code, Error};
 use janua_http::request::request_head::RequestHead;
 use janua_http::response::output::Response;
 use janua_pages::error_page::ErrorPage;
-use janua_pages::form_errors;
+use janua_pages::form::address::page_of_request;
+use janua_pages::form::refusal::Refusal;
+use janua_pages::form_errors::{self, FormErrors, minutes};
 use janua_pages::page::{html, see_other};
+use janua_pages::texts::fill;
 
 use crate::page::Page;
 
@@ -35,20 +38,47 @@ impl Protocol for ConsoleProtocol {
         false
     }
 
-    /// Creates an HTML page for a person, and the JSON envelope for a program.
+    /// Returns a form to its page. Otherwise it creates an HTML page for a person, and the JSON envelope for a program.
     fn error_response(
         &self,
-        _: &App,
+        app: &App,
         endpoint: Option<&Endpoint>,
         request: &RequestHead,
         error: Error,
     ) -> Response {
+        if endpoint.is_some()
+            && let Some(page) = page_of_request(request)
+            && let Ok(redirect) = refuse(app, request, &error, &page)
+        {
+            return redirect;
+        }
         // A listener without the console does not serve the files of its pages either.
         if endpoint.is_none() || ErrorPage::of(endpoint, request).is_none() {
             return error.into_response();
         }
         error_page(endpoint, request, &error).unwrap_or_else(|_| error.into_response())
     }
+}
+
+/// Redirects from a form to its page, which shows the error.
+fn refuse(
+    app: &App,
+    request: &RequestHead,
+    error: &Error,
+    address: &str,
+) -> Result<Response, Error> {
+    let frame = Page::new(request.uri.query().unwrap_or_default(), &request.headers).frame;
+    let t = &frame.t;
+    let errors = match error.code() {
+        // The texts of the hosted pages suggest a password reset, which administrators do not have.
+        Code::AccountLocked => {
+            FormErrors::general(fill(&t.console.locked, "number", &minutes(error)))
+        }
+        Code::EmailAlreadyExists => FormErrors::field(t, "email", &t.console.email_taken),
+        _ => FormErrors::explain(error, &frame),
+    };
+    let form = request.form.get().map_or(&[][..], |body| body);
+    Refusal::of_error(error, errors).with_form(request.uri.path(), form).redirect(app, address)
 }
 
 #[derive(Template)]

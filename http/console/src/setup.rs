@@ -4,7 +4,6 @@
 //! therefore open the same link again, and no account is left with half of its login methods.
 
 use askama::Template;
-use http::StatusCode;
 use janua_actors::session::LoggedIn;
 use janua_base::secret::Secret;
 use janua_console_actors::{Applicant, Console, PendingSetup, SetupTarget};
@@ -15,8 +14,11 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Data, Raw};
 use janua_http::types::fields::{self, Email, FieldValue, OneTimeCode, Password, RequiredName};
 use janua_http::types::webauthn::{CreationOptions, Selection};
+use janua_pages::form::kept::{KeptSecrets, SHOWN_FOR};
+use janua_pages::form_errors::{FormErrors, explained};
 use janua_pages::hosted_flow::parameter;
-use janua_pages::passkeys::attested;
+use janua_pages::page::see_other;
+use janua_pages::passkeys::{attested, explain};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -30,6 +32,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Console: start to create the passkey for a setup link"),
         post("/console/setup", Access::Service, Limit::Authentication, submit)
             .describes("Console: redeem a setup link with a passkey, or choose a password"),
+        get("/console/setup-code", Access::Service, Limit::Api, show_app)
+            .describes("Console: the page with the authenticator app of a setup link"),
         post("/console/setup-code", Access::Service, Limit::Authentication, with_code)
             .describes("Console: redeem a setup link with the first code of an authenticator app"),
     ]
@@ -103,9 +107,24 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let console = Console::of(call.app.runtime()?).await?;
     let page = with_password_rules(Page::of(&call), &console).await?;
     let target = console.setup_target(&Secret::given(&token)).await?;
-    let setup =
-        Setup { page: &page, token: &token, target: &target, name: &target.name, email: "" };
-    page.show(&call, StatusCode::OK, &setup)
+    let name = page.frame.refused_value("name").unwrap_or(&target.name);
+    let email = page.frame.refused_value("email").unwrap_or_default();
+    page.show(&call, &Setup { page: &page, token: &token, target: &target, name, email })
+}
+
+fn kept_name(token: &str) -> String {
+    format!("console setup {token}")
+}
+
+async fn show_app(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = Page::of(&call);
+    let token = parameter(&call.query, "token").unwrap_or_default();
+    let Some(state) = KeptSecrets::of(&call).get(&kept_name(&token)) else {
+        return see_other(&page.to_with("setup", "token", &token)).map(Raw);
+    };
+    let console = Console::of(call.app.runtime()?).await?;
+    let pending = console.pending_setup(&Secret::given(&token), state.expose()).await?;
+    page.show(&call, &AppStep { page: &page, token: &token, pending: &pending })
 }
 
 async fn challenge(
@@ -120,26 +139,20 @@ async fn challenge(
 
 async fn submit(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     let console = Console::of(call.app.runtime()?).await?;
-    let mut page = with_password_rules(Page::posted(&call, &form.form_token)?, &console).await?;
-    let token = form.token.as_str();
-    let status = if form.credential.is_empty() {
-        match check_password(&console, &form).await {
-            Ok(pending) => {
-                let step = AppStep { page: &page, token, pending: &pending };
-                return page.show(&call, StatusCode::OK, &step);
-            }
-            Err(error) => page.add_error(error)?,
+    let page = with_password_rules(Page::posted(&call, &form.form_token)?, &console).await?;
+    if !form.credential.is_empty() {
+        let logged_in = redeem_with_passkey(&call, &console, &form).await;
+        return page.enter(&call, logged_in.map_err(|error| explain(&page.frame, error))?);
+    }
+    let pending = check_password(&console, &form).await.map_err(|error| {
+        // Only this page has the rules for passwords.
+        match FormErrors::explain(&error, &page.frame).of("password") {
+            Some(text) => explained(error, "password", text),
+            None => error,
         }
-    } else {
-        match redeem_with_passkey(&call, &console, &form).await {
-            Ok(logged_in) => return page.enter(&call, logged_in),
-            Err(error) => page.add_passkey_error(error)?,
-        }
-    };
-    let target = console.setup_target(&Secret::given(token)).await?;
-    let name = form.name.as_str();
-    let email = form.email.as_sent();
-    page.show(&call, status, &Setup { page: &page, token, target: &target, name, email })
+    })?;
+    let kept = KeptSecrets::of(&call).with(&kept_name(&form.token), &pending.state, SHOWN_FOR);
+    kept.send(see_other(&page.to_with("setup-code", "token", &form.token))?)
 }
 
 async fn check_password(console: &Console, form: &SetupForm) -> Result<PendingSetup, Error> {
@@ -159,25 +172,13 @@ async fn redeem_with_passkey(
 }
 
 async fn with_code(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, &form.form_token)?;
+    let page = Page::posted(&call, &form.form_token)?;
     let console = Console::of(call.app.runtime()?).await?;
     let token = Secret::given(&form.token);
-    let redeemed = async {
-        let code = OneTimeCode::new(form.code.trim()).checked("code")?;
-        Ok(console.redeem_with_code(&login_context(&call), &token, &form.state, &code).await?)
-    };
-    match redeemed.await {
-        Ok(logged_in) => page.enter(&call, logged_in),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            let pending = console.pending_setup(&token, &form.state).await?;
-            page.show(
-                &call,
-                status,
-                &AppStep { page: &page, token: &form.token, pending: &pending },
-            )
-        }
-    }
+    let code = OneTimeCode::new(form.code.trim()).checked("code")?;
+    let logged_in =
+        console.redeem_with_code(&login_context(&call), &token, &form.state, &code).await?;
+    page.enter(&call, logged_in)
 }
 
 async fn with_password_rules(mut page: Page, console: &Console) -> Result<Page, Error> {

@@ -1,7 +1,6 @@
 //! The login of an administrator: a passkey, or a password and the code of an authenticator app.
 
 use askama::Template;
-use http::StatusCode;
 use janua_actors::request::context::DeviceInfo;
 use janua_actors::session::LoggedIn;
 use janua_base::secret::Secret;
@@ -17,9 +16,13 @@ use janua_http::types::webauthn::RequestOptions;
 use janua_identity::mfa::{Factor, LoginResult, Mfa};
 use janua_identity::passkeys::{PasskeyOwner, Passkeys};
 use janua_identity::passwords::{Credentials, Passwords};
+use janua_pages::form::kept::{KeptSecrets, SHOWN_FOR};
+use janua_pages::form::mark;
+use janua_pages::form::refusal::Refusal;
 use janua_pages::form_errors::FormErrors;
 use janua_pages::hosted_flow::parameter;
-use janua_pages::passkeys::signed;
+use janua_pages::page::see_other;
+use janua_pages::passkeys::{explain, signed};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -31,6 +34,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         get("/console/sign-in", Access::Service, Limit::Free, show).describes("Console: sign in"),
         post("/console/sign-in", Access::Service, attempt, with_password)
             .describes("Console: sign in with a password"),
+        get("/console/sign-in-code", Access::Service, Limit::Free, show_code)
+            .describes("Console: the page for the code of an authenticator app"),
         post("/console/sign-in-code", Access::Service, attempt, with_code)
             .describes("Console: complete a login with the code of an authenticator app"),
         post("/console/sign-in-challenge", Access::Service, Limit::Api, challenge)
@@ -44,6 +49,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "console/sign_in.html")]
 struct SignIn<'a> {
     page: &'a Page,
+    address: String,
     email: &'a str,
     /// True if the page that adds a passkey has asked for a recent login.
     is_repeated: bool,
@@ -54,6 +60,7 @@ struct SignIn<'a> {
 #[template(path = "console/code.html")]
 struct CodeStep<'a> {
     page: &'a Page,
+    address: String,
     first_factor: &'a str,
 }
 
@@ -72,21 +79,44 @@ struct SignInForm {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    render(&Page::of(&call), &call, StatusCode::OK, "")
+    let page = &Page::of(&call);
+    let is_repeated = parameter(&call.query, "reauthenticate").is_some();
+    let template = SignIn {
+        page,
+        address: if is_repeated { page.to_reauthentication() } else { page.to("sign-in") },
+        email: page.frame.refused_value("email").unwrap_or_default(),
+        is_repeated,
+        is_dev_server: call.app.settings.dev_server_token.is_some(),
+    };
+    page.show(&call, &template)
 }
 
 async fn with_password(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, &form.form_token)?;
-    match check_password(&call, &form).await {
-        Ok(first_factor) => {
-            let step = CodeStep { page: &page, first_factor: first_factor.expose() };
-            page.show(&call, StatusCode::OK, &step)
-        }
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&page, &call, status, form.email.as_sent())
-        }
-    }
+    let page = Page::posted(&call, &form.form_token)?;
+    let first_factor = check_password(&call, &form).await?;
+    let login = mark("console login", first_factor.expose());
+    let kept = KeptSecrets::of(&call).with(&kept_name(&login), first_factor.expose(), SHOWN_FOR);
+    kept.send(see_other(&page.to_with("sign-in-code", "login", &login))?)
+}
+
+fn kept_name(login: &str) -> String {
+    format!("console login {login}")
+}
+
+async fn show_code(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = &Page::of(&call);
+    let login = parameter(&call.query, "login").unwrap_or_default();
+    let Some(first_factor) = KeptSecrets::of(&call).get(&kept_name(&login)) else {
+        return start_again(page, &call, &Error::invalid_token());
+    };
+    let address = page.to_with("sign-in-code", "login", &login);
+    page.show(&call, &CodeStep { page, address, first_factor: first_factor.expose() })
+}
+
+/// Returns to the first step, because the login has expired or had too many wrong codes.
+fn start_again(page: &Page, call: &Call, error: &Error) -> Result<Raw, Error> {
+    let errors = FormErrors::general(&page.frame.t.console.login_expired);
+    Refusal::of_error(error, errors).redirect(&call.app, &page.to("sign-in")).map(Raw)
 }
 
 async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error> {
@@ -106,18 +136,13 @@ async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error>
 }
 
 async fn with_code(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, &form.form_token)?;
+    let page = Page::posted(&call, &form.form_token)?;
     match check_code(&call, &form).await {
         Ok(logged_in) => page.enter(&call, logged_in),
-        // The login has expired or had too many wrong codes.
         Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
-            page.frame.form_errors = FormErrors::general(&page.frame.t.console.login_expired);
-            render(&page, &call, error.code().status(), "")
+            start_again(&page, &call, &error)
         }
-        Err(error) => {
-            let status = page.add_error(error)?;
-            page.show(&call, status, &CodeStep { page: &page, first_factor: &form.first_factor })
-        }
+        Err(error) => Err(error),
     }
 }
 
@@ -144,14 +169,9 @@ async fn challenge(
 }
 
 async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, &form.form_token)?;
-    match check_passkey(&call, &form).await {
-        Ok(logged_in) => page.enter(&call, logged_in),
-        Err(error) => {
-            let status = page.add_passkey_error(error)?;
-            render(&page, &call, status, "")
-        }
-    }
+    let page = Page::posted(&call, &form.form_token)?;
+    let logged_in = check_passkey(&call, &form).await;
+    page.enter(&call, logged_in.map_err(|error| explain(&page.frame, error))?)
 }
 
 async fn check_passkey(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
@@ -171,10 +191,4 @@ fn session_of(result: LoginResult) -> Result<LoggedIn, Error> {
             Err(Error::internal("a login to the console has a further step"))
         }
     }
-}
-
-fn render(page: &Page, call: &Call, status: StatusCode, email: &str) -> Result<Raw, Error> {
-    let is_repeated = parameter(&call.query, "reauthenticate").is_some();
-    let is_dev_server = call.app.settings.dev_server_token.is_some();
-    page.show(call, status, &SignIn { page, email, is_repeated, is_dev_server })
 }

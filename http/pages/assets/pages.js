@@ -78,8 +78,30 @@ for (const current of document.querySelectorAll(":is(.sidenav, .tabs) [aria-curr
   current.closest(".sidenav, .tabs").scrollLeft = current.offsetLeft - (innerWidth - current.offsetWidth) / 2;
 }
 
-// A double click sends a form once. Otherwise the second response would replace the first one, which
-// may contain new backup codes.
+// Unsent input survives a change of the language and an upload, if the next page shows the same user and values.
+const typed = [...document.querySelectorAll("form[method=post] :is(input, select, textarea)[name]")]
+  .filter(({ type, name }) => !["hidden", "password", "file"].includes(type) && name !== "code");
+const draftName = `${location.pathname} ${document.querySelector("[name=formToken]")?.value}`;
+const nameOf = ({ id, name, type, value }) => `${id || name} ${type === "checkbox" ? value : ""}`;
+
+for (const control of document.querySelectorAll("[data-keeps-input]")) {
+  control.addEventListener("click", () => {
+    const values = typed.map((field) => [nameOf(field), field.type === "checkbox" ? field.checked : field.value]);
+    sessionStorage.setItem("janua-draft", JSON.stringify({ [draftName]: Object.fromEntries(values) }));
+  });
+}
+
+try {
+  const draft = JSON.parse(sessionStorage.getItem("janua-draft"))?.[draftName] ?? {};
+  sessionStorage.removeItem("janua-draft");
+  for (const field of typed.filter((one) => nameOf(one) in draft)) {
+    field[field.type === "checkbox" ? "checked" : "value"] = draft[nameOf(field)];
+  }
+} catch {
+  // The browser blocks storage.
+}
+
+// A double click sends a form once. Otherwise it would create two keys, or send two mails.
 let sent = -1000;
 document.addEventListener("submit", (event) => {
   if (event.defaultPrevented) return;

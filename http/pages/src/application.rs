@@ -27,6 +27,8 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::cookies::Cookie;
+use crate::form::refusal::Refusal;
+use crate::form_errors::FormErrors;
 use crate::hosted_flow::{HostedFlow, checked_organization};
 use crate::notice::Anchor;
 use crate::page::{Page, see_other};
@@ -114,7 +116,7 @@ async fn render(page: &Page, call: &Call) -> Result<Raw, Error> {
     match selection {
         Selection::NeedsLogin => return see_other(&frame.sign_in_again()).map(Raw),
         Selection::Needs(OrganizationStep::Select(choices)) if choices.is_empty() => {
-            return first_organization::render(page, call, status, "").await;
+            return first_organization::render(page, call).await;
         }
         Selection::Needs(step) => template.show_step(step, &host),
         // Any site can send the browser here, so the application receives its code only through a form.
@@ -173,14 +175,7 @@ fn render_access_step(
 async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     if form.action == "verify" {
-        return match page.send_verification(&call, call.session()?, PATH).await {
-            Err(error) => {
-                page.add_error(error)?;
-                page.frame.path = Some(PATH);
-                render(&page, &call).await
-            }
-            sent => sent,
-        };
+        return page.send_verification(&call, call.session()?, PATH).await;
     }
     if matches!(&*form.action, "create" | "join" | "accept") {
         return Box::pin(first_organization::submit(page, &call, &form)).await;
@@ -190,9 +185,10 @@ async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error>
     }
     match page.continue_flow(&call, call.session()?).await {
         Err(error) if error.code() == Code::SsoRequired => {
-            let status = page.add_error(error)?;
             let email = call.session()?.active.user.profile.login_name();
-            sign_in::render(&page, &call, status, email).await
+            page.frame.flow.login_hint = Some(email.into());
+            let refusal = Refusal::of_error(&error, FormErrors::explain(&error, &page.frame));
+            refusal.redirect(&call.app, &page.frame.flow.to(sign_in::PATH)).map(Raw)
         }
         continued => continued,
     }

@@ -24,8 +24,6 @@ pub enum Cookie<'a> {
     SecondFactor(&'a TenantId),
     /// Challenge of the code that was mailed last.
     EmailCode(&'a TenantId),
-    /// Token of a setup link, while its page redirects the browser.
-    Setup(&'a TenantId),
     /// Token of an invitation, while the visitor signs in.
     Invitation(&'a TenantId),
     /// Token of a verification link, while the visitor signs in.
@@ -43,7 +41,6 @@ impl Cookie<'_> {
             Self::Device(tenant) => ("janua-device", tenant),
             Self::SecondFactor(tenant) => ("janua-second-factor", tenant),
             Self::EmailCode(tenant) => ("janua-email-code", tenant),
-            Self::Setup(tenant) => ("janua-setup", tenant),
             Self::Invitation(tenant) => ("janua-invitation", tenant),
             Self::Verification(tenant) => ("janua-verification", tenant),
             Self::Arrival(tenant) => ("janua-arrival", tenant),

@@ -65,22 +65,12 @@ pub async fn send(
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    render(&page, StatusCode::OK)
-}
-
-fn render(page: &Page, status: StatusCode) -> Result<Raw, Error> {
-    page.show(status, &EmailCodePage { page: &page.frame })
+    page.show(StatusCode::OK, &EmailCodePage { page: &page.frame })
 }
 
 async fn verify(call: Call, Form(form): Form<EmailCodeForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match log_in(&page, &call, &form).await {
-        Ok(login_result) => page.continue_login(&call, login_result).await,
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&page, status)
-        }
-    }
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
+    page.continue_login(&call, log_in(&page, &call, &form).await?).await
 }
 
 async fn log_in(page: &Page, call: &Call, form: &EmailCodeForm) -> Result<LoginResult, Error> {

@@ -1,5 +1,7 @@
 //! HTML error pages, which replace the JSON envelope for people.
 
+use std::sync::Arc;
+
 use http::StatusCode;
 use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
 use janua_actors::settings::Settings;
@@ -13,12 +15,15 @@ use janua_http::response::output::Response;
 use janua_services::unlisted;
 use janua_state::frame::command::Rejection;
 
-use super::frame::Frame;
+use super::form::address::{login_for, own_parameters, with_query};
+use super::form::refusal::Refusal;
+use super::form_errors::FormErrors;
+use super::frame::{Frame, Offers};
 use super::hosted_flow::parameter;
 use super::notice::{Anchor, Notice};
 use super::page::{OPENER_POLICY, html, see_other};
 use super::texts::Catalogue;
-use super::{PREFIX, form_errors, saml, step_up};
+use super::{PREFIX, account, application, form_errors, saml, sign_in, step_up};
 
 /// Maximum length of a query that the link to the login page repeats.
 const MAX_QUERY_BYTES: usize = 4096;
@@ -38,6 +43,8 @@ pub struct ErrorPage {
     may_be_pending: bool,
     /// The login page for the connection whose provider has posted a SAML response.
     connection_login: Option<String>,
+    /// The form that has returned to the requested page.
+    refusal: Option<Refusal>,
 }
 
 impl ErrorPage {
@@ -57,26 +64,25 @@ impl ErrorPage {
             || endpoint.is_some_and(|endpoint| endpoint.consumes_token)
             || !request.uri.path().starts_with(PREFIX);
         let whole_query = query.to_owned();
-        let chosen = parameter(query, "lang");
         // The link to the login page keeps the parameters of the flow, but no token or code.
         let keeps_flow = endpoint.is_none_or(|endpoint| !endpoint.consumes_token);
         // Another page would read `done` as the result of its own form.
-        let pairs: Vec<_> = query.split('&').filter(|pair| !pair.starts_with("done=")).collect();
+        let is_result = |pair: &str| pair.starts_with("done=") || pair.starts_with("refused=");
+        let pairs: Vec<_> = query.split('&').filter(|pair| !is_result(pair)).collect();
         let query =
             Some(pairs.join("&")).filter(|query| !query.is_empty() && !query.contains("token="));
         let query = query.filter(|query| keeps_flow && query.len() <= MAX_QUERY_BYTES);
         let sign_in = query.map_or("/ui/sign-in".into(), |query| format!("/ui/sign-in?{query}"));
-        let accepted = language::accepted(&request.headers).into_iter().map(str::to_owned);
-        let languages = chosen.into_iter().chain(accepted).collect();
         let needs_session = endpoint.is_some_and(|endpoint| endpoint.access == Access::Session);
         Some(Self {
-            languages,
+            languages: languages(request),
             sign_in,
             needs_session,
             path: endpoint.filter(|endpoint| !endpoint.changes()).map(|endpoint| endpoint.path),
             query: whole_query,
             may_be_pending,
             connection_login: None,
+            refusal: None,
         })
     }
 
@@ -90,13 +96,31 @@ impl ErrorPage {
         Self { connection_login, ..self }
     }
 
+    /// Adds the refused form that the page should have shown. Its outcome may be unknown, which the visitor must learn.
+    pub(crate) fn after_form(self, app: &App, request: &RequestHead) -> Self {
+        Self { refusal: Refusal::of(app, &request.headers, &self.query), ..self }
+    }
+
+    /// Returns the address of a page that obtains a login or a factor, and then opens the requested page.
+    fn returning_from(&self, login: &str) -> String {
+        let plain = self.sign_in.replacen(sign_in::PATH, login, 1);
+        // A login ends at these pages anyway, and a step-up has a page of its own to return to.
+        let is_end = |path: &&str| {
+            login == sign_in::PATH
+                && [account::PATH, application::PATH, step_up::PATH].contains(path)
+                && (*path != account::PATH || own_parameters(&self.query).is_empty())
+        };
+        let path = self.path.filter(|path| !is_end(path));
+        path.and_then(|path| login_for(login, &with_query(path, &self.query))).unwrap_or(plain)
+    }
+
     /// Creates the error page. If the page requires a session and the browser has none of this
     /// tenant, redirects to the login page.
     pub fn error_response(&self, error: Error, settings: Option<&Settings>) -> Response {
         let needs_login = error.code().status() == StatusCode::UNAUTHORIZED
             || error.code() == Code::TenantMismatch;
         let error_response = if self.needs_session && needs_login {
-            see_other(&self.sign_in)
+            see_other(&self.returning_from(sign_in::PATH))
         } else {
             self.page(&error, settings)
         };
@@ -110,7 +134,8 @@ impl ErrorPage {
     }
 
     fn page(&self, error: &Error, settings: Option<&Settings>) -> Result<Response, Error> {
-        let frame = frame_of(settings, self.languages.iter().map(String::as_str));
+        let mut frame = frame_of(settings, self.languages.iter().map(String::as_str));
+        frame.form_errors.summary = self.refusal.as_ref().and_then(|it| it.errors.summary.clone());
         let t = &frame.t;
         let is_missing = matches!(
             error.code(),
@@ -127,13 +152,13 @@ impl ErrorPage {
         let text = match error.code() {
             _ if is_missing => t.not_found.clone(),
             _ if error.is_outcome_unknown() => t.outcome_unknown.clone(),
-            Code::ServiceUnavailable => t.unavailable.clone(),
-            Code::InternalError => t.broken.clone(),
-            _ if error.is(&Rejection::RestrictedSession) => t.restricted_lead.clone(),
             _ if error.is_stale_form() => t.stale_form.clone(),
-            Code::InsufficientPermissions | Code::AccountSuspended => t.not_allowed.clone(),
-            _ => form_errors::text(error, &frame).unwrap_or_else(|| t.bad_request.clone()),
+            _ => form_errors::cause(error, t)
+                .cloned()
+                .or_else(|| form_errors::text(error, &frame))
+                .unwrap_or_else(|| t.bad_request.clone()),
         };
+        frame.form_errors.summary.take_if(|summary| *summary == text);
         // If the query itself caused the error, a link with the same query would fail too.
         let address = if let Some(address) = &self.connection_login {
             address.clone()
@@ -153,12 +178,9 @@ impl ErrorPage {
         let needs_factor = error.code() == Code::MfaRequired
             && self.needs_session
             && parameter(&self.query, "organization").is_some();
-        let step_up = needs_factor.then(|| {
-            let mut link = in_flow(step_up::PATH, &t.mfa_passkey);
-            if let Some(path) = self.path.filter(|_| link.address.contains('?')) {
-                link.address.push_str(&format!("&return_page={path}"));
-            }
-            link
+        let step_up = needs_factor.then(|| Anchor {
+            address: self.returning_from(step_up::PATH),
+            label: t.mfa_passkey.clone(),
         });
         let link = match error.code() {
             // The page of linked accounts offers the connections of the user's organizations.
@@ -168,6 +190,15 @@ impl ErrorPage {
             Code::RateLimitExceeded | Code::ImpersonationNotAllowed if self.needs_session => {
                 in_flow("/ui/account", &t.continue_)
             }
+            Code::ReauthenticationRequired if self.needs_session => {
+                Anchor { address: self.returning_from(sign_in::PATH), label: t.sign_in.clone() }
+            }
+            Code::ServiceUnavailable
+                if let Some(path) = self.path.filter(|_| self.needs_session) =>
+            {
+                Anchor { address: with_query(path, &self.query), label: t.try_again.clone() }
+            }
+            _ if is_missing && self.needs_session => in_flow("/ui/account", &t.account_title),
             _ => Anchor { address, label: t.start_again.clone() },
         };
         let is_without_flow = self.connection_login.is_some() && error.code() == Code::InvalidToken;
@@ -193,6 +224,52 @@ impl ErrorPage {
         }
         Ok(response)
     }
+}
+
+/// Redirects from a form to its page, which shows the error. If the form needs a recent login or a factor, that comes first.
+pub(crate) fn refuse(
+    app: &App,
+    endpoint: Option<&Endpoint>,
+    request: &RequestHead,
+    error: &Error,
+    page: &str,
+    settings: Option<Arc<Settings>>,
+) -> Result<Response, Error> {
+    let mut frame = frame_of(settings.as_deref(), languages(request).iter().map(String::as_str));
+    if let Some(settings) = &settings {
+        frame.offers = Offers::of(settings, app.runtime()?.node().mail.can_deliver(&settings.mail));
+    }
+    let login = match error.code() {
+        _ if error.is(&Rejection::StepUpRequired) => Some(step_up::PATH),
+        Code::ReauthenticationRequired => Some(sign_in::PATH),
+        _ => None,
+    };
+    let login = login.filter(|login| login_for(login, page).is_some());
+    // The page itself leads a visitor without a session to the login.
+    let lacks_session = endpoint.is_some_and(|endpoint| endpoint.access == Access::Session)
+        && matches!(
+            error.code(),
+            Code::AuthenticationRequired
+                | Code::InvalidToken
+                | Code::SessionExpired
+                | Code::SessionRevoked
+        );
+    let refusal = if login.is_some() || (lacks_session && error.details().is_empty()) {
+        Refusal::new(StatusCode::OK, FormErrors::pending(&frame.t))
+    } else {
+        Refusal::of_error(error, FormErrors::explain(error, &frame))
+    };
+    let form = request.form.get().map_or(&[][..], |body| body);
+    refusal.with_form(request.uri.path(), form).redirect_through(app, page, |page| {
+        login.and_then(|login| login_for(login, &page)).unwrap_or(page)
+    })
+}
+
+/// Returns the tags of the languages that the sender of a request prefers.
+fn languages(request: &RequestHead) -> Vec<String> {
+    let chosen = parameter(request.uri.query().unwrap_or_default(), "lang");
+    let accepted = language::accepted(&request.headers).into_iter().map(str::to_owned);
+    chosen.into_iter().chain(accepted).collect()
 }
 
 /// Creates the page for an unknown host, and for a proxy that replaces `Host`. It has no link, because each one would lead

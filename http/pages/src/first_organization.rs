@@ -2,7 +2,6 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::response::output::Raw;
@@ -44,13 +43,8 @@ impl FirstOrganization<'_> {
     }
 }
 
-/// Shows the step, with this name in the form for a new organization.
-pub(crate) async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    name: &str,
-) -> Result<Raw, Error> {
+/// Shows the step.
+pub(crate) async fn render(page: &Page, call: &Call) -> Result<Raw, Error> {
     let frame = &page.frame;
     let t = &page.frame.t;
     let caller = call.session()?;
@@ -76,30 +70,18 @@ pub(crate) async fn render(
         can_join,
         allows_creation,
         is_verified: caller.active.user.is_verified(),
-        name,
+        name: frame.refused_value("name").unwrap_or_default(),
     };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }
 
 /// Creates or joins an organization, and continues to the application in that organization.
 pub(crate) async fn submit(mut page: Page, call: &Call, form: &ContinueForm) -> Result<Raw, Error> {
-    page.frame.path = Some(PATH);
-    let status = match join(call, form).await {
-        Ok(id) => {
-            page.frame.flow.organization = Some(id.to_string());
-            return page.continue_flow(call, call.session()?).await;
-        }
-        Err(error) if form.action == "create" => organizations::add_error(&mut page, error)?,
-        Err(error) if form.action == "join" => joining::add_error(&mut page, error)?,
-        Err(error) => invitations::add_error(&mut page, error)?,
+    let id = match form.action.as_str() {
+        "create" => organizations::create(&page, call, &form.name).await?,
+        "join" => joining::join(&page, call, &form.organization).await?,
+        _ => invitations::join(&page, call, &form.organization, &form.invitation).await?,
     };
-    render(&page, call, status, &form.name).await
-}
-
-async fn join(call: &Call, form: &ContinueForm) -> Result<OrganizationId, Error> {
-    match form.action.as_str() {
-        "create" => organizations::create(call, &form.name).await,
-        "join" => joining::join(call, &form.organization).await,
-        _ => invitations::join(call, &form.organization, &form.invitation).await,
-    }
+    page.frame.flow.organization = Some(id.to_string());
+    page.continue_flow(call, call.session()?).await
 }

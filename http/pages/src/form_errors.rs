@@ -3,30 +3,82 @@
 use janua_http::error::{Code, Detail, Error, Problem};
 use janua_identity::passwords::MAX_PASSWORD_LENGTH;
 use janua_state::frame::command::Rejection;
+use serde::{Deserialize, Serialize};
 
+use super::form::{OTHER_USER, OTHER_VALUES};
 use super::frame::Frame;
 use super::texts::{Texts, fill};
 
-/// The kind of a detail whose message is a text of the page already.
+/// The kind of a detail whose message is a text of the page already. Without a field, it concerns the whole form.
 pub(crate) const TRANSLATED: Problem = Problem::Protocol("translated");
 
+/// The kind of the first detail of a [`Question`], which has its mark and its label. The others are its sentences.
+const QUESTION: Problem = Problem::Protocol("question");
+
 /// Errors of a form; empty when the form is first displayed.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct FormErrors {
     /// Summary of the errors, which screen readers announce.
     pub summary: Option<String>,
-    fields: Vec<(&'static str, String)>,
+    /// Each field with its error.
+    pub(crate) fields: Vec<(String, String)>,
+    /// True if the form has no fault, and waits for the visitor to send it again.
+    pub is_pending: bool,
+    pub question: Option<Question>,
+}
+
+/// The consequences of a change, which the visitor must confirm.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Question {
+    /// The value that confirms these sentences, and no others.
+    pub(crate) mark: String,
+    /// Label of the button.
+    pub label: String,
+    pub sentences: Vec<String>,
+}
+
+impl From<Question> for Error {
+    fn from(Question { mark, label, sentences }: Question) -> Self {
+        let sentences = sentences.into_iter().map(|text| Detail::new("confirmed", text));
+        Self::invalid(
+            [Detail::new(mark, label).of_kind(QUESTION)].into_iter().chain(sentences).collect(),
+        )
+    }
+}
+
+/// Gives an error the text that its page shows at a field, or above the form if `field` is empty.
+pub fn explained(error: Error, field: &str, text: impl Into<String>) -> Error {
+    error.with_details(vec![Detail::new(field, text).of_kind(TRANSLATED)])
+}
+
+/// Shows an error above a form that lacks the field which the error usually concerns.
+pub(crate) fn above_form(frame: &Frame, error: Error) -> Error {
+    match text(&error, frame).filter(|_| error.code().form_field().is_some()) {
+        Some(text) => explained(error, "", text),
+        None => error,
+    }
+}
+
+/// Explains that the verification of a domain could not look up its record, which is no fault of this server.
+pub fn of_lookup(t: &Texts, error: Error) -> Error {
+    let has_failed = error.code() == Code::ServiceUnavailable && !error.is_outcome_unknown();
+    if has_failed { explained(error, "domain", &t.domain_lookup_failed) } else { error }
 }
 
 impl FormErrors {
     /// Creates an error that concerns no field.
     pub fn general(text: impl Into<String>) -> Self {
-        Self { summary: Some(text.into()), fields: Vec::new() }
+        Self { summary: Some(text.into()), ..Self::default() }
     }
 
     /// Creates an error of one field.
-    pub fn field(t: &Texts, field: &'static str, text: &str) -> Self {
-        Self::in_fields(t, vec![(field, text.into())])
+    pub fn field(t: &Texts, field: &str, text: &str) -> Self {
+        Self::in_fields(t, vec![(field.into(), text.into())])
+    }
+
+    /// Creates the note for a form that has waited for a login or a factor.
+    pub fn pending(t: &Texts) -> Self {
+        Self { is_pending: true, ..Self::general(&t.form_pending) }
     }
 
     /// True if the error concerns no field.
@@ -44,22 +96,70 @@ impl FormErrors {
         self.fields.first().is_some_and(|(known, _)| *known == field)
     }
 
-    /// Returns the texts for a rejected form. Returns the error itself if the visitor cannot
-    /// correct it.
-    pub fn explain(error: Error, frame: &Frame) -> Result<Self, Error> {
-        if let Some(text) = text(&error, frame) {
-            return Ok(match error.code().form_field() {
-                Some(field) => Self::in_fields(&frame.t, vec![(field, text)]),
-                None => Self::general(text),
-            });
+    /// Returns the texts for a refused form.
+    pub fn explain(error: &Error, frame: &Frame) -> Self {
+        let t = &frame.t;
+        let details = error.details();
+        match details {
+            [first, sentences @ ..] if first.problem == QUESTION => {
+                let question = Question {
+                    mark: first.field.clone(),
+                    label: first.message.clone(),
+                    sentences: sentences.iter().map(|detail| detail.message.clone()).collect(),
+                };
+                return Self { question: Some(question), ..Self::general(&t.ends_question) };
+            }
+            [only] if only.problem == TRANSLATED && only.field.is_empty() => {
+                return Self::general(&only.message);
+            }
+            [only] if only.problem == TRANSLATED => {
+                return Self::field(t, &only.field, &only.message);
+            }
+            [only] if only.field == OTHER_USER => return Self::general(&t.form_other_user),
+            [only] if only.field == OTHER_VALUES => return Self::general(&t.form_other_values),
+            _ => {}
         }
-        let fields: Vec<_> =
-            error.details().iter().filter_map(|detail| in_field(detail, frame)).collect();
-        if fields.is_empty() { Err(error) } else { Ok(Self::in_fields(&frame.t, fields)) }
+        if let Some(text) = text(error, frame) {
+            return match error.code().form_field() {
+                Some(field) => Self::field(t, field, &text),
+                None => Self::general(text),
+            };
+        }
+        let fields = details.iter().filter_map(|detail| in_field(detail, frame));
+        let fields: Vec<_> = fields.map(|(field, text)| (field.to_owned(), text)).collect();
+        if !fields.is_empty() {
+            return Self::in_fields(t, fields);
+        }
+        Self::general(match error.code() {
+            Code::ResourceNotFound | Code::OrganizationNotFound => &t.form_gone,
+            _ if error.is_outcome_unknown() => &t.form_outcome_unknown,
+            _ if error.is_stale_form() => &t.form_expired,
+            _ => cause(error, t).unwrap_or(&t.form_refused),
+        })
     }
 
-    fn in_fields(t: &Texts, fields: Vec<(&'static str, String)>) -> Self {
-        Self { summary: Some(t.fault_summary.clone()), fields }
+    /// Keeps only as much as fits into a cookie.
+    pub(crate) fn shorten(&mut self) {
+        let shorten = |text: &mut String| text.truncate(text.floor_char_boundary(200));
+        self.fields.truncate(2);
+        self.fields.iter_mut().flat_map(|(field, text)| [field, text]).for_each(shorten);
+        self.summary.iter_mut().for_each(shorten);
+        self.question.iter_mut().flat_map(|question| &mut question.sentences).for_each(shorten);
+    }
+
+    fn in_fields(t: &Texts, fields: Vec<(String, String)>) -> Self {
+        Self { fields, ..Self::general(&t.fault_summary) }
+    }
+}
+
+/// Returns the text for an error that no input can correct.
+pub(crate) fn cause<'a>(error: &Error, t: &'a Texts) -> Option<&'a String> {
+    match error.code() {
+        Code::ServiceUnavailable => Some(&t.unavailable),
+        Code::InternalError => Some(&t.broken),
+        _ if error.is(&Rejection::RestrictedSession) => Some(&t.restricted_lead),
+        Code::InsufficientPermissions => Some(&t.not_allowed),
+        _ => None,
     }
 }
 
@@ -97,7 +197,6 @@ pub fn minutes(error: &Error) -> String {
 fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
     let t = &frame.t;
     let (field, text) = match (detail.field.as_str(), detail.problem) {
-        ("email", TRANSLATED) => ("email", &*detail.message),
         ("email", Problem::Missing) => ("email", t.email_missing.as_str()),
         ("email", _) => ("email", t.email_invalid.as_str()),
         ("username", _) if frame.asks_for_username => ("username", t.username_invalid.as_str()),
@@ -124,9 +223,6 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
         ("name", _) => ("name", t.name_invalid.as_str()),
         ("permissions", _) => ("permissions", t.role_permissions_invalid.as_str()),
         ("allowedDomains", _) => ("allowedDomains", t.setup_domain_invalid.as_str()),
-        ("ssoRequired", TRANSLATED) => ("ssoRequired", &*detail.message),
-        ("mfaRequired", TRANSLATED) => ("mfaRequired", &*detail.message),
-        ("allowedIpRanges", TRANSLATED) => ("allowedIpRanges", &*detail.message),
         ("allowedIpRanges", _) => ("allowedIpRanges", t.settings_range_invalid.as_str()),
         ("sessionTimeout", _) => ("sessionTimeout", t.settings_timeout_invalid.as_str()),
         ("domain", _) => ("domain", t.setup_domain_invalid.as_str()),
@@ -163,7 +259,7 @@ mod tests {
     fn explain(error: Error) -> FormErrors {
         let frame =
             Frame { min_password_length: 8, ..Frame::plain(Catalogue::default().select(["en"])) };
-        FormErrors::explain(error, &frame).expect("a form can show it")
+        FormErrors::explain(&error, &frame)
     }
 
     #[test]

@@ -8,11 +8,12 @@ use janua_actors::settings::{AssignedBy, BotProtection, Settings, policy_origin}
 use janua_base::timestamp::Timestamp;
 use janua_state::identity::login_policy::{LoginMethod, Registration};
 use janua_state::identity::pictures::PictureId;
-use url::{Url, form_urlencoded};
+use url::Url;
 
 use super::account::navigation::Entry;
 use super::arrival::without_organization;
 use super::assets;
+use super::form::refusal::Refusal;
 use super::form_errors::FormErrors;
 use super::hosted_flow::HostedFlow;
 use super::icons::Icon;
@@ -89,19 +90,6 @@ impl Offers {
     }
 }
 
-/// An entry of the language menu.
-#[derive(Debug)]
-pub struct Choice<'a> {
-    /// BCP 47 tag of the language.
-    pub tag: &'a str,
-    /// Name of the language in the language itself.
-    pub name: &'a str,
-    /// Address of the page in this language.
-    pub address: String,
-    /// True for the language of the current page.
-    pub is_chosen: bool,
-}
-
 /// Returns `applicationUrl` with its host, else the home page and the name of the only application with an SDK.
 fn default_application(settings: &Settings) -> Option<(String, String)> {
     if let Ok(url) = Url::parse(&settings.application_url) {
@@ -121,12 +109,16 @@ pub struct Frame {
     pub branding: PageBranding,
     /// Parameters of the flow that the page belongs to.
     pub flow: HostedFlow,
-    /// Path of the page for links to other languages; `None` if its address contains a secret.
+    /// Path of the page; `None` if no address opens it again.
     pub path: Option<&'static str>,
-    /// CSRF token that binds the forms to the browser.
+    /// The parameters that select its content, such as an organization, as a query.
+    pub own_parameters: String,
+    /// Token that binds the forms to the browser, the user and the values of the page.
     pub form_token: String,
-    /// Errors of the submitted form.
+    /// Errors of the refused form.
     pub form_errors: FormErrors,
+    /// The refused form that the page follows.
+    pub refusal: Option<Refusal>,
     pub min_password_length: usize,
     pub offers: Offers,
     /// True if forms that register or send mail may need a proof of work.
@@ -200,7 +192,9 @@ impl Frame {
             flow: HostedFlow::default(),
             path: None,
             form_token: String::new(),
+            own_parameters: String::new(),
             form_errors: FormErrors::default(),
+            refusal: None,
             min_password_length: 0,
             offers: Offers::default(),
             has_bot_protection: false,
@@ -292,13 +286,6 @@ impl Frame {
         policy_origin(self.branding.stylesheet.as_ref()?)
     }
 
-    /// Returns the target of a form on the page of a mailed link. It keeps the token, so that the page with an error of
-    /// the form also opens in another browser.
-    pub fn with_token(&self, path: &str, token: &str) -> String {
-        let token: String = form_urlencoded::byte_serialize(token.as_bytes()).collect();
-        self.flow.with(path, &format!("token={token}"))
-    }
-
     /// Returns the page and the name of the application from which the visitor came, else of the tenant's.
     pub(crate) fn way_back(&self) -> Option<(Url, String)> {
         let named = self.flow.application();
@@ -338,31 +325,7 @@ impl Frame {
         self.flow.sdk_application().is_some_and(|application| text.contains(&application.name))
     }
 
-    /// Returns the entries of the language menu.
-    pub fn languages(&self) -> Vec<Choice<'_>> {
-        let choices = self.catalogue.languages().iter().map(|texts| Choice {
-            tag: &texts.tag,
-            name: &texts.language_name,
-            address: self.flow.in_language(self.path.unwrap_or_default(), &texts.tag),
-            is_chosen: texts.tag == self.t.tag,
-        });
-        choices.collect()
-    }
-
-    /// Returns the address of the login page that explains the need for a recent login, and returns to this page.
-    pub fn sign_in_again(&self) -> String {
-        let return_page = self.path.map(str::to_owned);
-        HostedFlow { return_page, ..self.flow.clone() }.to("/ui/sign-in")
-    }
-
-    /// Returns the address of the page that asks for a factor, and returns to this page. It leads a user without a
-    /// factor to [`Self::sign_in_again`].
-    pub fn step_up(&self) -> String {
-        let return_page = self.path.map(str::to_owned);
-        HostedFlow { return_page, ..self.flow.clone() }.to(crate::step_up::PATH)
-    }
-
-    /// True if the submitted form has errors.
+    /// True if the page shows the errors of a refused form.
     pub fn has_errors(&self) -> bool {
         self.form_errors.summary.is_some()
     }

@@ -11,7 +11,7 @@ use janua_identity::sessions::impersonation::{Impersonations, PAGE};
 use janua_state::identity::sessions::OrganizationChoice;
 
 use crate::hosted_flow::{HostedFlow, parameter};
-use crate::mailed::{Confirm, TokenForm};
+use crate::mailed::{Confirm, TokenForm, token_parameter};
 use crate::page::Page;
 use crate::texts::fill;
 
@@ -26,9 +26,11 @@ pub fn endpoints() -> Vec<Endpoint> {
 /// Invariant: the page ignores all parameters of the flow except the language. The stored link decides where
 /// the login code goes, so an added `redirect_uri` cannot send the impersonation to another application.
 async fn page_of(call: &Call, token: &Secret) -> Result<Page, Error> {
-    let flow =
-        HostedFlow { language: parameter(&call.query, "lang"), ..HostedFlow::default() }.to("");
-    Page::of_secret(call, token, Purpose::ImpersonationLink, flow.trim_start_matches('?')).await
+    let flow = HostedFlow { language: parameter(&call.query, "lang"), ..HostedFlow::default() };
+    let mut page =
+        Page::of_secret(call, PAGE, token, Purpose::ImpersonationLink, &flow.query()).await?;
+    page.frame.own_parameters = token_parameter(token.expose());
+    Ok(page)
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -45,15 +47,14 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         submit: &t.impersonation_start,
         again: PAGE,
         token: token.expose(),
-        change: "",
+        is_usable: true,
     };
     page.show(StatusCode::OK, &confirm)
 }
 
 async fn start(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     let token = Secret::given(&form.token);
-    let mut page = page_of(&call, &token).await?;
-    page.check_form(&call, &form.form_token)?;
+    let mut page = page_of(&call, &token).await?.with_form(&call, &form.form_token)?;
     let (cookie, redirect) =
         Impersonations::of(&page.owner).start(&page.login_context(&call), &token).await?;
     page.frame.flow.redirect = redirect;

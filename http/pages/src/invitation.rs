@@ -106,16 +106,16 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let token =
         token.or_else(|| Cookie::Invitation(call.tenant().ok()?.id()).of(&call.app, &call.headers));
     let token = Secret::given(&token.unwrap_or_default());
-    let mut page = Page::of_secret(&call, &token, Purpose::Invitation, &call.query).await?;
+    let mut page = Page::of_secret(&call, PATH, &token, Purpose::Invitation, &call.query).await?;
     postpone_application(&mut page);
     if token.expose().is_empty() {
         return incomplete(&page, "/ui/sign-in");
     }
     match find(&page, &token).await? {
         Some(received) => {
-            let form =
-                InvitationForm { token: token.expose().to_owned(), ..InvitationForm::default() };
-            render(&page, &call, StatusCode::OK, &received, &form).await
+            let input = page.frame.refused_form().unwrap_or_default();
+            let form = InvitationForm { token: token.expose().to_owned(), ..input };
+            render(&page, &call, &received, &form).await
         }
         None => ended(&page, &call),
     }
@@ -169,24 +169,15 @@ async fn finish(
 
 async fn act(call: Call, Form(form): Form<InvitationForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    page.frame.path = None;
     postpone_application(&mut page);
     let token = Secret::given(&form.token);
     let Some(received) = find(&page, &token).await? else { return ended(&page, &call) };
-    let joined = match form.action.as_str() {
-        "accept" => match invited_session(&page, &call, &received).await? {
-            Some(caller) => accept(&page, &call, &caller, &token, &received.invitation).await,
-            None => return sign_in(page, &call, &token, &received.invitation.email),
-        },
-        "register" => register(&mut page, &call, &token, &form).await,
-        _ => return sign_in(page, &call, &token, &received.invitation.email),
-    };
-    match joined {
-        Ok(response) => Ok(response),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&page, &call, status, &received, &form).await
+    match form.action.as_str() {
+        "accept" if let Some(caller) = invited_session(&page, &call, &received).await? => {
+            accept(&page, &call, &caller, &token, &received.invitation).await
         }
+        "register" => register(&mut page, &call, &token, &form).await,
+        _ => sign_in(page, &call, &token, &received.invitation.email),
     }
 }
 
@@ -297,7 +288,6 @@ fn ended(page: &Page, call: &Call) -> Result<Raw, Error> {
 async fn render(
     page: &Page,
     call: &Call,
-    status: StatusCode,
     received: &ReceivedInvitation,
     form: &InvitationForm,
 ) -> Result<Raw, Error> {
@@ -344,7 +334,7 @@ async fn render(
         email: &invitation.email,
         fields: form,
     };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }
 
 /// True if the page offers a new account. Its form explains a domain that the tenant rejects.
@@ -369,7 +359,7 @@ fn connection_button(page: &Page, found: Discovery, email: &str) -> ProviderButt
         icon: Icon::named("building"),
         name: label.clone(),
         label: label.clone(),
-        address: flow.to(PROVIDER),
+        address: page.frame.action_in(&flow, PROVIDER),
     }
 }
 

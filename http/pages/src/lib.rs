@@ -13,12 +13,17 @@
 //! Invariant: a `GET` changes nothing and consumes no token, because mail scanners open links before the user
 //! does. The token of a mailed link stays in the URL, so that a reload works, until the page's form posts it.
 //! The exception is the ticket of an `arrival`, which no link contains.
+//!
+//! The handler of a form makes its change and redirects, or returns an error. It never renders a page: [`form`] has the way
+//! back to it.
 
 pub mod account;
 mod application;
 mod arrival;
 pub mod assets;
+mod backup_codes;
 pub mod connection;
+pub mod consequences;
 pub mod cookies;
 mod email_code;
 pub mod error_page;
@@ -52,6 +57,7 @@ mod step_up;
 mod steps;
 pub mod time;
 pub mod upstream;
+mod verification_mail;
 mod verify;
 
 use janua_http::capability::Capability;
@@ -77,6 +83,7 @@ pub fn capability() -> Capability {
         password_reset::endpoints(),
         verify::endpoints(),
         mfa::endpoints(),
+        backup_codes::endpoints(),
         step_up::endpoints(),
         steps::endpoints(),
         passkeys::endpoints(),
@@ -104,7 +111,7 @@ mod tests {
         });
         for file in files {
             let template = std::fs::read_to_string(file.unwrap().path()).unwrap();
-            for value in ["=\"/", "=\"{{ page.flow."] {
+            for value in ["=\"/", "=\"{{ page.flow.", "=\"{{ page.action(", "=\"{{ page.address"] {
                 for (at, _) in template.match_indices(value) {
                     let name = template[..at].rsplit(char::is_whitespace).next().unwrap();
                     assert!(ATTRIBUTES.contains(&name), "{name}");

@@ -12,7 +12,7 @@ use janua_identity::magic_links::{LinkRequest, MagicLinks, USUAL_TTL};
 
 use super::email_code;
 use super::hosted_flow::parameter;
-use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};
+use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, usable};
 use super::page::Page;
 use super::proof_of_work::with_proof;
 use super::texts::fill;
@@ -30,30 +30,30 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    match parameter(&call.query, "token") {
-        Some(token) => {
-            let page = Page::of_token(&call, &Secret::given(&token), Purpose::MagicLink).await?;
-            confirm(&page, StatusCode::OK, &token)
-        }
-        None => {
-            let page = Page::of(&call, PATH).await?;
-            if !page.frame.offers.has_mail() {
-                return page.go_to("/ui/sign-in").map(Raw);
-            }
-            show_address_form(&page, StatusCode::OK, page.frame.flow.hinted_email())
-        }
+    if let Some(token) = parameter(&call.query, "token") {
+        return confirm(&call, &Secret::given(&token)).await;
     }
+    let page = Page::of(&call, PATH).await?;
+    if !page.frame.offers.has_mail() {
+        return page.go_to("/ui/sign-in").map(Raw);
+    }
+    let frame = &page.frame;
+    let t = &frame.t;
+    let has_link = frame.offers.magic_link;
+    let template = AddressPage {
+        page: frame,
+        title: &t.magic_link_title,
+        lead: if has_link { &t.magic_link_lead } else { &t.email_code_lead },
+        action: SEND,
+        submit: if has_link { &t.magic_link_send } else { &t.email_code_send },
+        email: frame.refused_value("email").unwrap_or(frame.flow.hinted_email()),
+    };
+    page.show(StatusCode::OK, &template)
 }
 
 async fn send(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match send_mail(&page, &call, &form.email, &form.proof).await {
-        Ok(response) => Ok(response),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            show_address_form(&page, status, form.email.as_sent())
-        }
-    }
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
+    send_mail(&page, &call, &form.email, &form.proof).await
 }
 
 /// Sends one mail with the link, the code or both, and redirects to the next page.
@@ -70,36 +70,16 @@ pub async fn send_mail(page: &Page, call: &Call, email: &Email, proof: &str) -> 
 }
 
 async fn follow(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    page.frame.path = None;
-    if form.token.is_empty() {
-        return incomplete(&page, PATH);
-    }
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     let token = Secret::given(&form.token);
-    match MagicLinks::of(&page.owner).log_in(&page.mailed_context(&call).await?, &token).await {
-        Ok(login_result) => page.continue_login(&call, login_result).await,
-        Err(error) => {
-            let status = page.add_error(error.into())?;
-            confirm(&page, status, &form.token)
-        }
-    }
+    let context = page.mailed_context(&call).await?;
+    page.continue_login(&call, MagicLinks::of(&page.owner).log_in(&context, &token).await?).await
 }
 
-fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
-    let t = &page.frame.t;
-    let has_link = page.frame.offers.magic_link;
-    let template = AddressPage {
-        page: &page.frame,
-        title: &t.magic_link_title,
-        lead: if has_link { &t.magic_link_lead } else { &t.email_code_lead },
-        action: SEND,
-        submit: if has_link { &t.magic_link_send } else { &t.email_code_send },
-        email,
-    };
-    page.show(status, &template)
-}
-
-fn confirm(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
+async fn confirm(call: &Call, token: &Secret) -> Result<Raw, Error> {
+    let mut page = Page::of_token(call, PATH, token, Purpose::MagicLink).await?;
+    let read = MagicLinks::of(&page.owner).require_unused(token).await;
+    let is_usable = usable(&mut page, read)?.is_some();
     let t = &page.frame.t;
     // The sender of the request has chosen the target, and may be a stranger.
     let lead =
@@ -111,8 +91,8 @@ fn confirm(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
         action: PATH,
         submit: &t.magic_link_confirm,
         again: PATH,
-        token,
-        change: "",
+        token: token.expose(),
+        is_usable,
     };
-    page.show(status, &confirm)
+    page.show(StatusCode::OK, &confirm)
 }

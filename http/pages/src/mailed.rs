@@ -3,12 +3,15 @@
 
 use askama::Template;
 use http::StatusCode;
+use janua_actors::error::RequestError;
 use janua_http::error::Error;
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{Email, Password};
 use serde::Deserialize;
+use url::form_urlencoded;
 use utoipa::ToSchema;
 
+use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::notice::{Anchor, Notice};
 use super::page::Page;
@@ -49,8 +52,8 @@ pub struct Confirm<'a> {
     pub again: &'a str,
     /// Token of the link.
     pub token: &'a str,
-    /// Effect of the link on the address of the account; empty for none.
-    pub change: &'a str,
+    /// False if the link was used or has expired.
+    pub is_usable: bool,
 }
 
 /// Fields of a form for an address.
@@ -73,10 +76,28 @@ pub struct TokenForm {
     pub form_token: String,
     /// Token of the link.
     pub token: String,
-    /// Effect of the link on the address of the account, for the texts: `new` or `undo`.
-    pub change: String,
     /// Present or new password of the account, if the page asks for it.
     pub password: Password,
+}
+
+/// Returns the query with the token of a link.
+pub fn token_parameter(token: &str) -> String {
+    form_urlencoded::Serializer::new(String::new()).append_pair("token", token).finish()
+}
+
+/// Returns the result of reading a link. If the link is rejected, the page shows the reason, and offers no button.
+pub fn usable<T>(page: &mut Page, read: Result<T, RequestError>) -> Result<Option<T>, Error> {
+    match read {
+        Ok(found) => Ok(Some(found)),
+        Err(rejected @ RequestError::Rejected(..)) => {
+            // The refusal of a form may be the reason for which the link is used.
+            if !page.frame.has_errors() {
+                page.frame.form_errors = FormErrors::explain(&rejected.into(), &page.frame);
+            }
+            Ok(None)
+        }
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Shows the page for a link without its token. `again` is the path of the page that sends a new

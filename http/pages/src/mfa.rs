@@ -18,7 +18,7 @@ use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::form_errors::{FormErrors, minutes};
+use super::form_errors::{explained, minutes};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::Anchor;
@@ -84,11 +84,11 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         return go_on(&page, &call).await;
     };
     let chosen = parameter(&call.query, "method");
-    render(&page, StatusCode::OK, &pending, select(&pending.methods, chosen.as_deref())).await
+    render(&page, &pending, select(&pending.methods, chosen.as_deref())).await
 }
 
 async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     let Some(pending) = Pending::at(&page, &call, PATH).await? else {
         return go_on(&page, &call).await;
     };
@@ -99,28 +99,20 @@ async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, E
         Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
             go_on(&page, &call).await
         }
-        Err(error) => {
-            let status = add_factor_error(&mut page, method, error)?;
-            render(&page, status, &pending, method).await
-        }
+        Err(error) => Err(explain_factor(&page, method, error)),
     }
 }
 
-/// Adds the error of a factor to the page, and returns the status of the response.
-pub(super) fn add_factor_error(
-    page: &mut Page,
-    method: SecondFactor,
-    error: Error,
-) -> Result<StatusCode, Error> {
+/// Gives the error of a factor its text.
+pub(super) fn explain_factor(page: &Page, method: SecondFactor, error: Error) -> Error {
     match method {
-        SecondFactor::Passkey => passkeys::add_passkey_error(page, error),
+        SecondFactor::Passkey => passkeys::explain(&page.frame, error),
         // A new password does not remove this lock.
         _ if error.code() == Code::AccountLocked => {
             let text = fill(&page.frame.t.codes_locked, "number", &minutes(&error));
-            page.frame.form_errors = FormErrors::general(text);
-            Ok(error.code().status())
+            explained(error, "", text)
         }
-        _ => page.add_error(error),
+        _ => error,
     }
 }
 
@@ -177,12 +169,7 @@ async fn begin(
     Ok(Data(Passkeys::of(&page.owner).begin_login(&call.context(), owner).await?.into()))
 }
 
-async fn render(
-    page: &Page,
-    status: StatusCode,
-    pending: &Pending,
-    method: SecondFactor,
-) -> Result<Raw, Error> {
+async fn render(page: &Page, pending: &Pending, method: SecondFactor) -> Result<Raw, Error> {
     let frame = &page.frame;
     let template = MfaPage {
         page: frame,
@@ -194,7 +181,7 @@ async fn render(
         remember: remember_label(page).await?,
         exit: Anchor { address: frame.flow.to("/ui/sign-in"), label: frame.t.start_again.clone() },
     };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }
 
 /// Returns the links that show the page at `path` with another method.

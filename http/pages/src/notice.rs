@@ -158,7 +158,9 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
             link: frame.application(&t.application_back),
             ..Notice::new(frame, &t.deleted_title, [&t.signed_out_lead])
         },
-        Some("setup") => Notice::new(frame, &t.setup_done_title, [&t.setup_done_lead]),
+        Some("setup") => {
+            Notice::new(frame, &t.setup_done_title, [&t.setup_done_lead, &t.setup.who_requires])
+        }
         Some("setup-saved") => Notice::new(frame, &t.setup_saved_title, [&t.setup_saved_lead]),
         Some("setup-directory") => {
             Notice::new(frame, &t.setup_saved_title, [&t.setup_directory_lead])

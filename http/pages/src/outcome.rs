@@ -173,7 +173,7 @@ impl Page {
         let link = Anchor { address, label: t.continue_.clone() };
         let lead = fill(lead, "host", host);
         let page = Notice::new(&self.frame, title, [lead]).with(link);
-        let Raw(mut response) = self.show(StatusCode::OK, &page)?;
+        let Raw(mut response) = self.show_departure(StatusCode::OK, &page)?;
         response.headers_mut().insert(
             REFRESH,
             refresh.map_err(|_| Error::internal("the target of a redirect is no valid header"))?,

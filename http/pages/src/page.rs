@@ -11,7 +11,7 @@ use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::request::context::{Context, HostedLogin};
 use janua_actors::runtime::SessionCaller;
-use janua_actors::session::Usage;
+use janua_actors::session::{Usage, parse_cookie};
 use janua_actors::tenant::TenantRef;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_http::app::App;
@@ -22,15 +22,18 @@ use janua_http::error::{Code, Error};
 use janua_http::response::output::{Raw, Response};
 use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::AccountProof;
+use serde::Serialize;
 use url::Origin;
 
 use super::account::navigation;
 use super::cookies::Cookie;
-use super::form;
-use super::form_errors::FormErrors;
+use super::form::address::{self, CONFIRMED, with_query};
+use super::form::{self, OTHER_VALUES, VALUES};
+use super::form_errors::Question;
 use super::frame::{Frame, Offers};
 use super::hosted_flow::{HostedFlow, parameter};
 use super::person::Person;
+use super::steps;
 use super::texts::fill;
 
 /// The header that separates a page from the window that opened it.
@@ -57,6 +60,17 @@ pub struct Page {
     /// Value of the cookie [`Cookie::Form`]. No page prints it.
     browser_secret: String,
     has_cookie: bool,
+    /// The form that the request has submitted.
+    submission: Option<Submission>,
+}
+
+/// The values with which a form refers to its page.
+struct Submission {
+    token: String,
+    /// Address of the page.
+    page: Option<String>,
+    /// Mark of the question that the visitor has confirmed.
+    confirmed: Option<String>,
 }
 
 impl Page {
@@ -73,8 +87,13 @@ impl Page {
     /// link. An attacker can request a link for another person, with a `state` and a challenge of
     /// the attacker's choice. In the reader's browser the login still works, but without the
     /// redirect.
-    pub async fn of_token(call: &Call, token: &Secret, purpose: Purpose) -> Result<Self, Error> {
-        let mut page = Self::of_secret(call, token, purpose, &call.query).await?;
+    pub async fn of_token(
+        call: &Call,
+        path: &'static str,
+        token: &Secret,
+        purpose: Purpose,
+    ) -> Result<Self, Error> {
+        let mut page = Self::of_secret(call, path, token, purpose, &call.query).await?;
         let mark = parameter(&call.query, "browser");
         let is_requested_here = mark.is_some_and(|mark| page.has_mark(REQUEST_MARK, &mark));
         if !is_requested_here {
@@ -87,6 +106,7 @@ impl Page {
     /// to the tenant of the request.
     pub async fn of_secret(
         call: &Call,
+        path: &'static str,
         token: &Secret,
         purpose: Purpose,
         flow: &str,
@@ -96,7 +116,7 @@ impl Page {
             Err(error) if error.code() == Code::InvalidToken => call.tenant()?.clone(),
             Err(error) => return Err(error),
         };
-        Self::of_tenant(call, owner, flow, None).await
+        Self::of_tenant(call, owner, flow, Some(path)).await
     }
 
     /// Creates the page that continues a flow from its serialized parameters.
@@ -105,17 +125,49 @@ impl Page {
         Self::of_tenant(call, owner, flow, None).await
     }
 
-    /// Creates the page of a submitted form, if the form was issued to this browser.
+    /// Creates the page of a submitted form, if the form was issued to this browser and its present user.
     pub async fn posted(call: &Call, path: &'static str, token: &str) -> Result<Self, Error> {
-        let page = Self::of(call, path).await?;
-        page.check_form(call, token)?;
-        Ok(page)
+        Self::of(call, path).await?.with_form(call, token)
     }
 
-    /// Rejects a form that was not issued to this browser.
-    pub fn check_form(&self, call: &Call, token: &str) -> Result<(), Error> {
-        let given = self.has_cookie.then_some(self.browser_secret.as_str());
-        form::guard(&call.headers, given, token)
+    /// Accepts a form under the same conditions, for a page that was created in another way.
+    pub fn with_form(mut self, call: &Call, token: &str) -> Result<Self, Error> {
+        form::guard(&call.headers, &self.frame.form_token, token)?;
+        self.submission = Some(Submission {
+            token: token.into(),
+            page: address::page_of("", &call.query),
+            confirmed: parameter(&call.query, CONFIRMED),
+        });
+        Ok(self)
+    }
+
+    /// True if the request has submitted a form of a hosted page.
+    pub fn is_posted(&self) -> bool {
+        self.submission.is_some()
+    }
+
+    /// Binds the forms to the values that they can overwrite or end. The page and its handler both call this. The handler
+    /// receives an error if the page has shown other values.
+    pub fn bind(&mut self, values: &impl Serialize) -> Result<(), Error> {
+        let values = serde_json::to_string(values).map_err(Error::internal)?;
+        let version = self.mark(&format!("values {values}"));
+        self.frame.form_token.push(VALUES);
+        self.frame.form_token.push_str(&version);
+        match &self.submission {
+            Some(sent) if sent.token != self.frame.form_token => Err(form::outdated(OTHER_VALUES)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Lets a form proceed if there are no sentences about its consequences, or if the visitor has confirmed these.
+    /// Otherwise the error shows them, above a button with this label.
+    pub fn require_confirmed(&self, sentences: Vec<String>, label: &str) -> Result<(), Error> {
+        let mark = self.mark(&format!("question {sentences:?}"));
+        let confirmed = self.submission.as_ref().and_then(|sent| sent.confirmed.as_ref());
+        if sentences.is_empty() || confirmed == Some(&mark) {
+            return Ok(());
+        }
+        Err(Question { mark, label: label.into(), sentences }.into())
     }
 
     /// Creates a page of a tenant with the serialized parameters of a flow.
@@ -126,6 +178,7 @@ impl Page {
         path: Option<&'static str>,
     ) -> Result<Self, Error> {
         let settings = owner.settings().await?;
+        let own_parameters = path.map(|_| address::own_parameters(flow)).unwrap_or_default();
         let mut flow = HostedFlow::of(flow, &settings, &owner.urls().base)?;
         let is_default = call.app.settings.default_tenant.as_ref() == Some(owner.id());
         flow.tenant = (!is_default).then(|| owner.id().clone());
@@ -141,12 +194,14 @@ impl Page {
         let mut frame = Frame {
             flow,
             path,
-            form_token: form::token(&browser_secret),
+            own_parameters,
+            form_token: form::token(&browser_secret, &user_of_forms(call, &owner, path)),
             visitor: session.map(|caller| Person::of(&caller.active.user.profile)),
             tenant_path: format!("/tenants/{}", owner.id()),
             offers: Offers::of(&settings, owner.node().mail.can_deliver(&settings.mail)),
             ..Frame::of(&settings, texts)
         };
+        frame.add_refusal(&call.app, &call.headers, &call.query, has_cookie);
         let host = call.app.settings.host_application.as_ref().filter(|url| {
             owner.urls().own.url.is_none()
                 && !settings.applications.has_origin(&url.origin().ascii_serialization())
@@ -156,7 +211,16 @@ impl Page {
         }
         let host_origin = host.map(|url| url.origin());
         let app = call.app.clone();
-        let mut page = Self { owner, frame, added, host_origin, app, browser_secret, has_cookie };
+        let mut page = Self {
+            owner,
+            frame,
+            added,
+            host_origin,
+            app,
+            browser_secret,
+            has_cookie,
+            submission: None,
+        };
         if session.is_some() {
             page.frame.navigation = Box::pin(navigation::entries(&page, call)).await?;
         }
@@ -294,16 +358,23 @@ impl Page {
         }
     }
 
-    /// Adds an error to the page and returns the status of the response. Returns the error itself
-    /// if the visitor cannot correct it.
-    pub fn add_error(&mut self, error: Error) -> Result<StatusCode, Error> {
-        let status = error.code().status();
-        self.frame.form_errors = FormErrors::explain(error, &self.frame)?;
-        Ok(status)
+    /// Renders the template into a response. After a form, it redirects to the page of that form instead.
+    pub fn show(&self, status: StatusCode, template: &impl Template) -> Result<Raw, Error> {
+        if self.is_posted() { self.show_again() } else { self.show_departure(status, template) }
     }
 
-    /// Renders the template into a response.
-    pub fn show(&self, status: StatusCode, template: &impl Template) -> Result<Raw, Error> {
+    /// Redirects to the page of the submitted form, which shows the present state.
+    pub fn show_again(&self) -> Result<Raw, Error> {
+        let named = self.submission.as_ref().and_then(|sent| sent.page.clone());
+        see_other(&named.unwrap_or_else(|| self.frame.address())).map(Raw)
+    }
+
+    /// Renders a page that carries a request or a response to another site, also after a form.
+    pub fn show_departure(
+        &self,
+        status: StatusCode,
+        template: &impl Template,
+    ) -> Result<Raw, Error> {
         let mut response = html(status, &self.frame, template)?;
         if self.frame.flow.pending.is_some() {
             // The site that waits for the login may have opened this page in a popup.
@@ -321,15 +392,28 @@ impl Page {
         Raw(response)
     }
 
-    /// Redirects to another page of the flow after a submitted form.
+    /// Redirects to another page of the flow.
     pub fn go_to(&self, path: &str) -> Result<Response, Error> {
-        see_other(&self.frame.flow.to(path))
+        self.go_to_with(path, "")
     }
 
-    /// Redirects to another page of the flow with an additional parameter.
+    /// Redirects to another page of the flow with an additional parameter. That page shows the refusal of this one.
     pub fn go_to_with(&self, path: &str, parameter: &str) -> Result<Response, Error> {
-        see_other(&self.frame.flow.with(path, parameter))
+        let refusal = self.frame.refusal.as_ref().map(|it| it.parameter()).unwrap_or_default();
+        see_other(&with_query(&self.frame.flow.with(path, parameter), &refusal))
     }
+}
+
+/// Returns the user for whom the forms of a page act; empty for none. The steps of a login also act for that login.
+///
+/// The cookies need no verification: the handler authenticates them, and the token only has to change with them.
+fn user_of_forms(call: &Call, owner: &TenantRef, path: Option<&str>) -> String {
+    let cookie = |cookie: Cookie<'_>| cookie.of(&call.app, &call.headers).unwrap_or_default();
+    let session = Secret::given(&cookie(Cookie::Session(owner.id())));
+    let user = parse_cookie(owner.number(), &session).map(|session| session.user.to_string());
+    let login =
+        path.filter(|path| steps::has_page(path)).map(|_| cookie(Cookie::SecondFactor(owner.id())));
+    user.into_iter().chain(login).collect()
 }
 
 /// Creates a 303 redirect. If the visitor reloads the result, the browser does not submit the form
@@ -357,6 +441,9 @@ pub fn html(
     let own = if text.contains("<img src=\"/") { " 'self'" } else { "" };
     let mut response = Response::new(text.into());
     *response.status_mut() = status;
+    if let Some(refusal) = &frame.refusal {
+        refusal.mark(&mut response);
+    }
     let headers = response.headers_mut();
     headers.reserve(20);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));

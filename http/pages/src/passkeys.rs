@@ -24,10 +24,9 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 
-use super::account::confirmation::needs_reauthentication;
 use super::account::ignore_missing;
 use super::cookies::Cookie;
-use super::form_errors::FormErrors;
+use super::form_errors::explained;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::{Page, see_other};
@@ -90,7 +89,7 @@ fn report_origin(page: &Page, call: &Call) {
 }
 
 async fn log_in(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
+    let page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     let login_result = match signed(&call, &form.credential) {
         Ok(signed) => {
             let context = page.login_context(&call);
@@ -100,13 +99,8 @@ async fn log_in(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error>
         }
         Err(error) => Err(error),
     };
-    match login_result {
-        Ok(login_result) => page.continue_login(&call, login_result).await,
-        Err(error) => {
-            let status = add_passkey_error(&mut page, error)?;
-            sign_in::render(&page, &call, status, page.frame.flow.hinted_name()).await
-        }
-    }
+    let login_result = login_result.map_err(|error| explain(&page.frame, error))?;
+    page.continue_login(&call, login_result).await
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -118,7 +112,9 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         "removed" => t.passkey_removed.as_str(),
         _ => t.passkey_added.as_str(),
     });
-    render(&page, &call, StatusCode::OK, done).await
+    let caller = call.session()?;
+    let known = Passkeys::of(&caller.tenant).list(caller).await?;
+    page.show(StatusCode::OK, &PasskeysPage { page: &page.frame, done, known })
 }
 
 async fn begin(call: Call, Form(form): Form<PasskeyForm>) -> Result<Data<CreationOptions>, Error> {
@@ -131,29 +127,16 @@ async fn begin(call: Call, Form(form): Form<PasskeyForm>) -> Result<Data<Creatio
 }
 
 async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     if !form.action.is_empty() {
-        return match change(&call, &form).await {
-            Ok(()) if form.action == "remove" => page.go_to_with(PATH, "done=removed").map(Raw),
-            Ok(()) => page.go_to_with(PATH, "done=renamed").map(Raw),
-            Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-            Err(error) => {
-                let status = page.add_error(error)?;
-                render(&page, &call, status, None).await
-            }
-        };
+        change(&call, &form).await?;
+        let done = if form.action == "remove" { "done=removed" } else { "done=renamed" };
+        return page.go_to_with(PATH, done).map(Raw);
     }
-    match register(&call, &form.credential).await {
-        Ok(cookie) => {
-            let Raw(response) = continue_after_adding(&page, &call, cookie.as_ref()).await?;
-            Ok(page.with_new_cookie(&call, response, cookie))
-        }
-        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-        Err(error) => {
-            let status = add_passkey_error(&mut page, error)?;
-            render(&page, &call, status, None).await
-        }
-    }
+    let registered = register(&call, &form.credential).await;
+    let cookie = registered.map_err(|error| explain(&page.frame, error))?;
+    let Raw(response) = continue_after_adding(&page, &call, cookie.as_ref()).await?;
+    Ok(page.with_new_cookie(&call, response, cookie))
 }
 
 /// Continues the login or the invitation that has waited for a passkey. `cookie` replaces that of the browser.
@@ -217,34 +200,18 @@ where
     Json::<T>::decode(&call.raw(), credential.as_bytes()).map(|Json(value)| value)
 }
 
-/// Shows a general error for a failed passkey. In most cases, the user can only retry or choose
-/// another method.
-pub fn add_passkey_error(page: &mut Page, error: Error) -> Result<StatusCode, Error> {
-    let status = error.code().status();
-    if status.is_server_error() {
-        return Err(error);
-    }
-    page.frame.form_errors = match error.code() {
+/// Gives a failed passkey a general text. In most cases, the user can only retry or choose another method.
+pub fn explain(frame: &Frame, error: Error) -> Error {
+    match error.code() {
         Code::QuotaExceeded
         | Code::RateLimitExceeded
         | Code::DeniedByHook
         | Code::AccountSuspended
-        | Code::EmailNotVerified => FormErrors::explain(error, &page.frame)?,
-        _ if error.is(&Rejection::PasskeyPaused) => {
-            FormErrors::general(&page.frame.t.passkey_paused)
-        }
-        _ => FormErrors::general(&page.frame.t.passkey_failed),
-    };
-    Ok(status)
-}
-
-async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    done: Option<&str>,
-) -> Result<Raw, Error> {
-    let caller = call.session()?;
-    let known = Passkeys::of(&caller.tenant).list(caller).await?;
-    page.show(status, &PasskeysPage { page: &page.frame, done, known })
+        | Code::EmailAlreadyExists
+        | Code::EmailNotVerified
+        | Code::SsoRequired => error,
+        code if code.status().is_server_error() => error,
+        _ if error.is(&Rejection::PasskeyPaused) => explained(error, "", &frame.t.passkey_paused),
+        _ => explained(error, "", &frame.t.passkey_failed),
+    }
 }

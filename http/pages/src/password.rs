@@ -15,7 +15,7 @@ use janua_identity::sessions::RevokedSessions;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::account::confirmation::{current_password, needs_reauthentication};
+use super::account::confirmation::{current_password, explain_password};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::{Page, see_other};
@@ -53,8 +53,6 @@ pub struct PasswordForm {
     /// Current password; absent if the account had none when the form was created.
     current_password: Option<Password>,
     password: Password,
-    /// Not empty if the login removed the old password.
-    removed: String,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -62,11 +60,11 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     if !page.frame.offers.password {
         return page.go_to("/ui/account").map(Raw);
     }
-    render(&page, call.session()?, StatusCode::OK, parameter(&call.query, "removed").is_some())
+    render(&page, call.session()?, parameter(&call.query, "removed").is_some())
 }
 
 async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     let caller = call.session()?;
     let has_password = caller.active.user.password.is_some();
     if has_password && form.current_password.is_none() {
@@ -81,11 +79,7 @@ async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
         Ok(revoked) if has_password => page.after_revocation(&call, revoked, "done=password"),
         Ok(RevokedSessions { cookie: Some(cookie), .. }) => page.signed_in(&call, &cookie).await,
         Ok(_) => page.continue_flow(&call, caller).await,
-        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-        Err(error) => {
-            let status = page.add_change_error(error)?;
-            render(&page, caller, status, !form.removed.is_empty())
-        }
+        Err(error) => Err(explain_password(&page, error)),
     }
 }
 
@@ -100,20 +94,18 @@ async fn set_password(
     Ok(Passwords::of(&caller.tenant).change(&call.context(), caller, current, new, true).await?)
 }
 
-fn render(
-    page: &Page,
-    caller: &SessionCaller,
-    status: StatusCode,
-    removed: bool,
-) -> Result<Raw, Error> {
+fn render(page: &Page, caller: &SessionCaller, removed: bool) -> Result<Raw, Error> {
     let t = &page.frame.t;
     let has_password = caller.active.user.password.is_some();
     let is_local = caller.active.user.ldap.is_none();
     let (title, lead) = match (has_password, removed) {
         _ if !is_local => (&t.password, &t.error.managed_by_directory),
         (true, _) => (&t.password_change_title, &t.password_change_lead),
-        (false, true) => return page.show(status, &PasswordRemoved { page: &page.frame }),
+        (false, true) => return page.show(StatusCode::OK, &PasswordRemoved { page: &page.frame }),
         (false, false) => (&t.password_title, &t.password_lead),
     };
-    page.show(status, &PasswordPage { page: &page.frame, title, lead, has_password, is_local })
+    page.show(
+        StatusCode::OK,
+        &PasswordPage { page: &page.frame, title, lead, has_password, is_local },
+    )
 }

@@ -13,7 +13,7 @@ use janua_identity::password_reset::PasswordReset;
 
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::mailed::{AddressForm, AddressPage, TokenForm, incomplete};
+use super::mailed::{AddressForm, AddressPage, TokenForm, incomplete, usable};
 use super::page::Page;
 use super::proof_of_work::with_proof;
 
@@ -44,82 +44,43 @@ async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
     if !page.frame.offers.password_reset {
         return page.go_to("/ui/sign-in").map(Raw);
     }
-    show_address_form(&page, StatusCode::OK, page.frame.flow.hinted_email())
+    let frame = &page.frame;
+    let template = AddressPage {
+        page: frame,
+        title: &frame.t.forgot_title,
+        lead: &frame.t.forgot_lead,
+        action: FORGOT,
+        submit: &frame.t.forgot_send,
+        email: frame.refused_value("email").unwrap_or(frame.flow.hinted_email()),
+    };
+    page.show(StatusCode::OK, &template)
 }
 
 async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, FORGOT, &form.form_token).await?;
-    match send(&page, &call, &form).await {
-        Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            show_address_form(&page, status, form.email.as_sent())
-        }
-    }
-}
-
-async fn send(page: &Page, call: &Call, form: &AddressForm) -> Result<(), Error> {
+    let page = Page::posted(&call, FORGOT, &form.form_token).await?;
     let email = form.email.checked("email")?;
-    PasswordReset::of(&page.owner)
-        .request(
-            &with_proof(page.device_context(call), &form.proof),
-            &email,
-            &page.post_login_redirect(),
-        )
-        .await?;
-    Ok(())
+    let context = with_proof(page.device_context(&call), &form.proof);
+    PasswordReset::of(&page.owner).request(&context, &email, &page.post_login_redirect()).await?;
+    page.go_to("/ui/done/mail-sent").map(Raw)
 }
 
 async fn show_reset(call: Call, _: Empty) -> Result<Raw, Error> {
-    let token = parameter(&call.query, "token").unwrap_or_default();
-    let secret = Secret::given(&token);
-    let mut page = Page::of_token(&call, &secret, Purpose::ResetToken).await?;
-    render(&mut page, StatusCode::OK, &token).await
+    let token = Secret::given(&parameter(&call.query, "token").unwrap_or_default());
+    let mut page = Page::of_token(&call, RESET, &token, Purpose::ResetToken).await?;
+    if token.expose().is_empty() {
+        return incomplete(&page, FORGOT);
+    }
+    let read = PasswordReset::of(&page.owner).login_name(&token).await;
+    let login_name = usable(&mut page, read)?;
+    page.show(StatusCode::OK, &Reset { page: &page.frame, token: token.expose(), login_name })
 }
 
 async fn reset(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, RESET, &form.form_token).await?;
-    page.frame.path = None;
-    match set(&page, &call, &form).await {
-        Ok(()) => page.go_to("/ui/done/reset").map(Raw),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&mut page, status, &form.token).await
-        }
-    }
-}
-
-async fn set(page: &Page, call: &Call, form: &TokenForm) -> Result<(), Error> {
+    let page = Page::posted(&call, RESET, &form.form_token).await?;
     let token = Secret::given(&form.token);
     let new = form.password.checked("password")?;
-    PasswordReset::of(&page.owner).complete(&page.mailed_context(call).await?, &token, new).await?;
-    Ok(())
-}
-
-fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
-    let t = &page.frame.t;
-    let template = AddressPage {
-        page: &page.frame,
-        title: &t.forgot_title,
-        lead: &t.forgot_lead,
-        action: FORGOT,
-        submit: &t.forgot_send,
-        email,
-    };
-    page.show(status, &template)
-}
-
-async fn render(page: &mut Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
-    if token.is_empty() {
-        return incomplete(page, FORGOT);
-    }
-    let found = PasswordReset::of(&page.owner).login_name(&Secret::given(token)).await;
-    let login_name = match found {
-        Ok(name) => Some(name),
-        Err(error) => {
-            page.add_error(error.into())?;
-            None
-        }
-    };
-    page.show(status, &Reset { page: &page.frame, token, login_name })
+    PasswordReset::of(&page.owner)
+        .complete(&page.mailed_context(&call).await?, &token, new)
+        .await?;
+    page.go_to("/ui/done/reset").map(Raw)
 }

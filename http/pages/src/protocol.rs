@@ -21,6 +21,7 @@ use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
 use super::cookies::Cookie;
 use super::error_page::{self, ErrorPage};
+use super::form::address;
 use super::{PREFIX, hosted_flow, saml, upstream};
 
 /// The protocol of the hosted pages.
@@ -74,7 +75,7 @@ impl Protocol for PageProtocol {
         true
     }
 
-    /// Creates an HTML page for a person, and the JSON envelope for a program.
+    /// Returns a form to its page. Otherwise it creates an HTML page for a person, and the JSON envelope for a program.
     fn error_response(
         &self,
         app: &App,
@@ -82,9 +83,16 @@ impl Protocol for PageProtocol {
         request: &RequestHead,
         error: Error,
     ) -> Response {
+        if let Some(page) = address::page_of_request(request)
+            && let Ok(redirect) =
+                error_page::refuse(app, endpoint, request, &error, &page, settings(app, request))
+        {
+            return redirect;
+        }
         match ErrorPage::of(endpoint, request) {
             Some(page) => {
-                page.at_acs(app, request).error_response(error, settings(app, request).as_deref())
+                let page = page.at_acs(app, request).after_form(app, request);
+                page.error_response(error, settings(app, request).as_deref())
             }
             None => error.into_response(),
         }

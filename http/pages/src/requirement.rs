@@ -14,6 +14,7 @@ use janua_state::identity::organizations::Organization;
 use janua_state::identity::sessions::Method;
 use janua_state::identity::users::Profile;
 
+use crate::form::address::with_query;
 use crate::frame::Frame;
 use crate::hosted_flow::{HostedFlow, parameter};
 use crate::notice::Anchor;
@@ -26,7 +27,6 @@ const SENT: &str = "sent=1";
 
 /// The signed-in user, as the page shows them.
 pub struct Visitor {
-    pub id: String,
     pub person: Person,
     /// Address of the login page, for another account.
     pub switch: String,
@@ -36,11 +36,7 @@ impl Visitor {
     /// Describes a user within the flow of a page.
     pub fn of(frame: &Frame, profile: &Profile) -> Self {
         let flow = HostedFlow { login_hint: None, ..frame.flow.clone() };
-        Self {
-            id: profile.id.to_string(),
-            person: Person::of(profile),
-            switch: flow.to("/ui/sign-in"),
-        }
+        Self { person: Person::of(profile), switch: flow.to("/ui/sign-in") }
     }
 }
 
@@ -144,10 +140,8 @@ impl<'a> Requirement<'a> {
 
     /// Returns the link to the step-up, because `ssoRequired` would refuse a login with the passkey.
     fn passkey_link(&self) -> Anchor {
-        let address = self.page.step_up();
-        let separator = if address.contains('?') { '&' } else { '?' };
         let label = self.page.t.openid.mfa_passkey.clone();
-        Anchor { address: format!("{address}{separator}method=passkey"), label }
+        Anchor { address: with_query(&self.page.step_up(), "method=passkey"), label }
     }
 
     /// Fills the page with the step of an organization, for the application with this name.
@@ -194,7 +188,8 @@ impl Page {
         let context = call.context();
         let redirect = self.post_login_redirect();
         EmailVerification::of(&self.owner).send(&context, caller, &redirect).await?;
-        Ok(self.with_form_cookie(self.go_to_with(path, SENT)?))
+        let email = caller.active.user.profile.email();
+        Ok(self.with_form_cookie(self.after_verification_mail(call, email, path, SENT, "").await?))
     }
 
     /// Does the same for a visitor who arrives at that step. Returns `None` if the page is to be shown at once.

@@ -48,5 +48,5 @@ pub async fn connection_button(page: &Page, call: &Call) -> Result<Option<Provid
         flow.return_page = Some(crate::arrival::PATH.into());
     }
     let button = ProviderButton::new(page, &provider, &page.frame.t.provider_sign_in, PROVIDER);
-    Ok(Some(ProviderButton { address: flow.to(PROVIDER), ..button }))
+    Ok(Some(ProviderButton { address: page.frame.action_in(&flow, PROVIDER), ..button }))
 }

@@ -29,7 +29,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::assets::STYLE_SHEET;
-use super::form_errors::FormErrors;
+use super::form_errors::explained;
 use super::frame::{Frame, Offers};
 use super::hosted_flow::{HostedFlow, parameter};
 use super::magic_link::send_mail;
@@ -137,7 +137,7 @@ pub struct SignInForm {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let page = Page::of(&call, PATH).await?;
+    let mut page = Page::of(&call, PATH).await?;
     // This page has no rate limit, so another one issues the code.
     if page.code_of_ticket(&call).await?.is_some() {
         return page.go_to(super::application::PATH).map(Raw);
@@ -145,7 +145,13 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     if only_provider(&page, &call).await?.is_some() {
         return page.go_to(PROVIDER).map(Raw);
     }
-    render(&page, &call, StatusCode::OK, page.frame.flow.hinted_name()).await
+    let Some(name) = page.frame.refused_value("email").map(str::to_owned) else {
+        let is_edited = parameter(&call.query, "edit").is_some();
+        return render(&page, &call, page.frame.flow.hinted_name(), is_edited).await;
+    };
+    page.frame.flow.login_hint = is_login_name(&page, &name).await?.then(|| name.clone());
+    page.frame.own_parameters.clear();
+    render(&page, &call, &name, page.frame.form_errors.of("email").is_some()).await
 }
 
 async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
@@ -157,32 +163,26 @@ async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error>
     }
     let name = form.email.as_sent();
     page.frame.flow.login_hint = is_login_name(&page, name).await?.then(|| name.to_owned());
-    if page.frame.has_errors() {
-        return render(&page, &call, StatusCode::BAD_REQUEST, name).await;
+    if form.action != PASSWORD && form.password.as_sent().is_empty() {
+        return Box::pin(leave_first_step(&page, &call, &form)).await;
     }
-    let error = if form.action == PASSWORD || !form.password.as_sent().is_empty() {
-        match log_in(&page, &call, &form).await {
-            Ok(login_result) => return page.continue_login(&call, login_result).await,
-            Err(error) => error,
-        }
-    } else {
-        match Box::pin(leave_first_step(&page, &call, &form)).await {
-            Ok(response) => return Ok(response),
-            Err(error) => error,
-        }
+    let error = match log_in(&page, &call, &form).await {
+        Ok(login_result) => return page.continue_login(&call, login_result).await,
+        Err(error) => error,
     };
-    let is_wrong_username = error.code() == Code::InvalidCredentials && !name.contains('@');
-    // Only an email address leads to single sign-on, so the page asks for that again.
-    let name = if error.code() == Code::SsoRequired && !name.contains('@') { "" } else { name };
-    let status = page.add_error(error)?;
-    if is_wrong_username && has_usernames(&page).await? {
-        page.frame.form_errors = FormErrors::general(&page.frame.t.username_wrong);
-    }
-    render(&page, &call, status, name).await
+    let t = &page.frame.t;
+    Err(match error.code() {
+        _ if name.contains('@') => error,
+        // Only an email address leads to single sign-on, so the page asks for that.
+        Code::SsoRequired => explained(error, "email", &t.error.sso_required),
+        Code::InvalidCredentials if has_usernames(&page).await? => {
+            explained(error, "", &t.username_wrong)
+        }
+        _ => error,
+    })
 }
 
-/// Redirects to the second step, so that a reload and the back button repeat no form. If that step would offer only a
-/// mail, it sends the mail instead.
+/// Redirects to the second step. If that step would offer only a mail, it sends the mail instead.
 async fn leave_first_step(page: &Page, call: &Call, form: &SignInForm) -> Result<Raw, Error> {
     let name = form.email.as_sent();
     if !is_login_name(page, name).await? {
@@ -215,6 +215,7 @@ pub(crate) async fn only_provider(page: &Page, call: &Call) -> Result<Option<Str
     let is_of_application = flow.redirect.is_some() || flow.pending.is_some();
     if !is_of_application
         || call.is_head
+        || page.frame.has_errors()
         || parameter(&call.query, "repeated").is_some()
         || flow.provider.is_some()
         || page.frame.offers.passkey
@@ -255,16 +256,9 @@ async fn log_in(page: &Page, call: &Call, form: &SignInForm) -> Result<LoginResu
     Ok(Passwords::of(&page.owner).log_in(&page.login_context(call), credentials).await?)
 }
 
-/// Renders the login page: its second step for a valid email address or username, else the first one.
-pub async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    email: &str,
-) -> Result<Raw, Error> {
-    let is_second_step = page.frame.form_errors.of("email").is_none()
-        && parameter(&call.query, "edit").is_none()
-        && is_login_name(page, email).await?;
+/// Renders the login page: its second step for a valid email address or username that needs no edit, else the first one.
+async fn render(page: &Page, call: &Call, email: &str, needs_edit: bool) -> Result<Raw, Error> {
+    let is_second_step = !needs_edit && is_login_name(page, email).await?;
     let found = if is_second_step { discover(page, email).await? } else { None };
     let requires_sso = matches!(found, Some(Discovery { is_required: true, .. }));
     let providers = match crate::saml::connection_button(page, call).await? {
@@ -272,15 +266,20 @@ pub async fn render(
         None if requires_sso => Vec::new(),
         None => provider_buttons(page).await?,
     };
+    let flow = &page.frame.flow;
+    let has_target = flow.redirect.is_some() || flow.return_to.is_some();
+    let needs_session = has_target || flow.return_page.is_some();
+    let session = if needs_session { page.session_at_login(call).await? } else { None };
     // A change of the account requires a recent login.
-    let is_repeated = page.frame.flow.return_page.is_some();
-    let is_first = page.frame.flow.pending.is_some()
-        || page.frame.flow.return_page.as_deref().is_none_or(|path| {
+    let is_first = session.is_none()
+        || flow.pending.is_some()
+        || flow.return_page.as_deref().is_none_or(|path| {
             [super::verify::PATH, super::application::PATH, super::arrival::PATH].contains(&path)
         });
-    let has_target = page.frame.flow.redirect.is_some() || page.frame.flow.return_to.is_some();
-    let can_continue = has_target && !is_repeated && status != StatusCode::FORBIDDEN;
-    let signed_in = if can_continue { page.session_at_login(call).await? } else { None };
+    // A rule has refused the login of this session.
+    let is_refused =
+        page.frame.form_errors.summary.as_ref() == Some(&page.frame.t.error.sso_required);
+    let signed_in = session.filter(|_| has_target && flow.return_page.is_none() && !is_refused);
     let signed_in = match signed_in {
         Some(caller) => Some(page.continue_label(call, &caller).await),
         None => None,
@@ -302,12 +301,12 @@ pub async fn render(
             has_password: frame.offers.password && !requires_sso,
             has_mail: frame.offers.has_mail() && email.contains('@') && !requires_sso,
         };
-        return page.show(status, &template);
+        return page.show(StatusCode::OK, &template);
     }
     let has_usernames = has_usernames(page).await?;
     let template =
         FirstStep { page: frame, lead, email, signed_in, providers, has_form, has_usernames };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }
 
 /// Renders the login page of a tenant with other settings, as one document without a script.

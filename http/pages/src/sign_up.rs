@@ -10,11 +10,13 @@ use janua_http::request::input::{self, Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{Email, FieldValue, Name, Password, Username};
 use janua_identity::users::{Registered, Registration, Users};
+use janua_state::frame::command::Rejection;
 use janua_state::identity::users::Status;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::form::{chosen_username, optional};
+use super::form_errors::explained;
 use super::frame::Frame;
 use super::notice::{Anchor, Notice};
 use super::page::Page;
@@ -72,7 +74,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         return page.go_to("/ui/sign-in").map(Raw);
     }
     let email = Email::new(page.frame.flow.hinted_email());
-    render(&page, StatusCode::OK, &SignUpForm { email, ..SignUpForm::default() }).await
+    let fields = page.frame.refused_form().unwrap_or(SignUpForm { email, ..Default::default() });
+    render(&page, &fields).await
 }
 
 async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error> {
@@ -82,20 +85,17 @@ async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error>
     if let Some(response) = redirect.await? {
         return Ok(response);
     }
-    if page.frame.has_errors() {
-        return render(&page, StatusCode::BAD_REQUEST, &form).await;
-    }
     if !page.frame.registration_is_open {
-        return render(&page, StatusCode::FORBIDDEN, &form).await;
+        return Err(explained(
+            Rejection::RegistrationClosed.into(),
+            "",
+            &page.frame.t.closed_title,
+        ));
     }
-    match register(&page, &call, &form).await {
-        Ok(Registered { status: Status::Pending, .. }) => page.go_to("/ui/done/pending").map(Raw),
-        Ok(Registered { login: Some(login), .. }) => page.continue_login(&call, login).await,
-        Ok(_) => page.go_to("/ui/done/check-mail").map(Raw),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&page, status, &form).await
-        }
+    match register(&page, &call, &form).await? {
+        Registered { status: Status::Pending, .. } => page.go_to("/ui/done/pending").map(Raw),
+        Registered { login: Some(login), .. } => page.continue_login(&call, login).await,
+        _ => page.go_to("/ui/done/check-mail").map(Raw),
     }
 }
 
@@ -117,7 +117,7 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
         .await?)
 }
 
-async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {
+async fn render(page: &Page, fields: &SignUpForm) -> Result<Raw, Error> {
     let frame = &page.frame;
     let t = &page.frame.t;
     let mut sso = Offer::of(page, fields.email.as_sent()).await?;
@@ -126,7 +126,7 @@ async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<
     if frame.registration_is_open || sso.is_required {
         let providers = if sso.is_required { Vec::new() } else { provider_buttons(page).await? };
         let lead = Lead::of(page).await?;
-        return page.show(status, &SignUp { page: frame, lead, providers, fields, sso });
+        return page.show(StatusCode::OK, &SignUp { page: frame, lead, providers, fields, sso });
     }
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
     let (title, lead) = if frame.needs_invitation {
@@ -135,5 +135,5 @@ async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<
         (&t.closed_title, &t.closed_lead)
     };
     let notice = Notice::new(frame, title, [frame.branded(lead)]);
-    page.show(status, &notice.with(sign_in))
+    page.show(StatusCode::OK, &notice.with(sign_in))
 }

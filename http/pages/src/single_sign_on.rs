@@ -5,13 +5,13 @@
 
 use janua_http::call::Call;
 use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};
-use janua_http::error::Error;
+use janua_http::error::{Code, Error};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{Email, FieldValue};
 use janua_identity::single_sign_on::Connections;
 use janua_state::identity::single_sign_on::Discovery;
 
-use crate::form_errors::FormErrors;
+use crate::form_errors::explained;
 use crate::hosted_flow::parameter;
 use crate::page::Page;
 use crate::upstream::depart;
@@ -68,7 +68,7 @@ pub(crate) fn by_form(request: &UncountedRequest<'_>) -> Option<LoginSelector> {
 
 /// Returns the redirect to the identity provider, if a submitted form leads there. `is_chosen` is true if the
 /// visitor wants no other method.
-/// Adds an error to the page if the visitor has pressed the button in vain.
+/// It is an error if the visitor has pressed the button in vain.
 pub(crate) async fn redirect(
     page: &mut Page,
     call: &Call,
@@ -86,7 +86,7 @@ pub(crate) async fn redirect(
         let t = &page.frame.t;
         let text =
             if email.as_sent().contains('@') { &t.sso_not_found } else { &t.sso_needs_email };
-        page.frame.form_errors = FormErrors::field(t, "email", text);
+        return Err(explained(Code::ValidationError.into(), "email", text));
     }
     Ok(None)
 }

@@ -17,7 +17,7 @@ use janua_identity::passkeys::Passkeys;
 use janua_state::features::mfa::SecondFactor;
 
 use crate::hosted_flow::parameter;
-use crate::mfa::{MfaPage, SecondFactorForm, add_factor_error, other_methods, select};
+use crate::mfa::{MfaPage, SecondFactorForm, explain_factor, other_methods, select};
 use crate::notice::Anchor;
 use crate::page::{Page, see_other};
 use crate::passkeys::signed;
@@ -41,20 +41,16 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         return page.go_to("/ui/sign-in").map(Raw);
     }
     let chosen = parameter(&call.query, "method");
-    render(&page, StatusCode::OK, &methods, select(&methods, chosen.as_deref()))
+    render(&page, &methods, select(&methods, chosen.as_deref()))
 }
 
 async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     let methods = methods_of(&call).await?;
     let method = select(&methods, Some(&form.method));
-    match verify(&call, method, &form).await {
-        Ok(cookie) => Ok(page.with_new_cookie(&call, see_other(&return_address(&page))?, cookie)),
-        Err(error) => {
-            let status = add_factor_error(&mut page, method, error)?;
-            render(&page, status, &methods, method)
-        }
-    }
+    let verified = verify(&call, method, &form).await;
+    let cookie = verified.map_err(|error| explain_factor(&page, method, error))?;
+    Ok(page.with_new_cookie(&call, see_other(&return_address(&page))?, cookie))
 }
 
 async fn begin(
@@ -94,12 +90,7 @@ fn return_address(page: &Page) -> String {
     flow.to(path.as_deref().unwrap_or("/ui/account"))
 }
 
-fn render(
-    page: &Page,
-    status: StatusCode,
-    methods: &[SecondFactor],
-    method: SecondFactor,
-) -> Result<Raw, Error> {
+fn render(page: &Page, methods: &[SecondFactor], method: SecondFactor) -> Result<Raw, Error> {
     let frame = &page.frame;
     let template = MfaPage {
         page: frame,
@@ -111,5 +102,5 @@ fn render(
         remember: None,
         exit: Anchor { address: return_address(page), label: frame.t.cancel.clone() },
     };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }

@@ -3,6 +3,7 @@
 use askama::Template;
 use http::StatusCode;
 use janua_actors::request::context::DeviceInfo;
+use janua_base::ids::UserId;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::single_sign_on::{LoginSelector, UncountedRequest};
@@ -19,11 +20,12 @@ use janua_state::identity::sessions::Step;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::account::BackupCodes;
+use super::backup_codes::{self, Occasion};
 use super::cookies::Cookie;
+use super::form::{self, kept::KeptSecrets};
 use super::frame::Frame;
 use super::page::{Page, see_other};
-use super::passkeys::{add_passkey_error, attested};
+use super::passkeys::{self, attested};
 use super::texts::fill;
 
 const ENROLL: &str = "/ui/mfa/enroll";
@@ -104,10 +106,20 @@ pub(super) struct Pending {
 impl Pending {
     /// Reads the login, if its next step has this page.
     pub(super) async fn at(page: &Page, call: &Call, path: &str) -> Result<Option<Self>, Error> {
-        Ok(Self::of(page, call).await?.filter(|pending| next_page(&pending.open.steps) == path))
+        Ok(Self::of(page, call).await?.filter(|pending| pending.page() == path))
     }
 
-    async fn of(page: &Page, call: &Call) -> Result<Option<Self>, Error> {
+    /// Returns the path of the page of its next step.
+    pub(super) fn page(&self) -> &'static str {
+        next_page(&self.open.steps)
+    }
+
+    pub(super) fn user(&self) -> UserId {
+        self.open.profile.id
+    }
+
+    /// Reads the login, whichever step is next.
+    pub(super) async fn of(page: &Page, call: &Call) -> Result<Option<Self>, Error> {
         let Some(token) = Cookie::SecondFactor(page.owner.id()).of(&call.app, &call.headers) else {
             return Ok(None);
         };
@@ -141,10 +153,15 @@ pub(super) fn next_page(steps: &[Step]) -> &'static str {
     }
 }
 
+/// True for the path of a step's page.
+pub(super) fn has_page(path: &str) -> bool {
+    [super::mfa::PATH, ENROLL, PASSWORD, TERMS].contains(&path)
+}
+
 /// Leaves the page of a step that is not the next one.
 pub(super) async fn go_on(page: &Page, call: &Call) -> Result<Raw, Error> {
     if let Some(pending) = Pending::of(page, call).await? {
-        return page.go_to(next_page(&pending.open.steps)).map(Raw);
+        return page.go_to(pending.page()).map(Raw);
     }
     // Another tab may have completed the login.
     if page.frame.flow.pending.is_some() && page.session_at_login(call).await?.is_some() {
@@ -168,38 +185,34 @@ async fn show_enrolment(call: Call, _: Empty) -> Result<Raw, Error> {
     let Some(pending) = Pending::at(&page, &call, ENROLL).await? else {
         return go_on(&page, &call).await;
     };
-    render_enrolment(&page, StatusCode::OK, &pending.open).await
-}
-
-async fn render_enrolment(page: &Page, status: StatusCode, open: &OpenLogin) -> Result<Raw, Error> {
+    let open = &pending.open;
     let enrolment = match &open.login.seed {
         Some(seed) => Some(Mfa::of(&page.owner).enrolment(seed, open.profile.login_name()).await?),
         None => None,
     };
-    let remember = remember_label(page).await?;
-    page.show(status, &EnrollPage { page: &page.frame, enrolment, remember })
+    let remember = remember_label(&page).await?;
+    page.show(StatusCode::OK, &EnrollPage { page: &page.frame, enrolment, remember })
 }
 
 async fn enroll(call: Call, Form(form): Form<StepForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, ENROLL, &form.form_token).await?;
+    let page = Page::posted(&call, ENROLL, &form.form_token).await?;
     let Some(pending) = Pending::at(&page, &call, ENROLL).await? else {
         return go_on(&page, &call).await;
     };
-    let status = match add_factor(&mut page, &call, &pending.token, &form).await {
-        Ok(response) => return Ok(response),
-        Err(error) if is_outdated(&error) => return go_on(&page, &call).await,
-        Err(error) if form.action == "passkey" => add_passkey_error(&mut page, error)?,
-        Err(error) => page.add_error(error)?,
-    };
-    render_enrolment(&page, status, &pending.open).await
+    match add_factor(&page, &call, &pending, &form).await {
+        Err(error) if is_outdated(&error) => go_on(&page, &call).await,
+        Err(error) if form.action == "passkey" => Err(passkeys::explain(&page.frame, error)),
+        added => added,
+    }
 }
 
 async fn add_factor(
-    page: &mut Page,
+    page: &Page,
     call: &Call,
-    token: &Secret,
+    pending: &Pending,
     form: &StepForm,
 ) -> Result<Raw, Error> {
+    let token = &pending.token;
     let mfa = Mfa::of(&page.owner);
     let context = page.login_context(call);
     match form.action.as_str() {
@@ -212,9 +225,7 @@ async fn add_factor(
             let code = Factor::Totp(OneTimeCode::new(form.code.trim()).checked("code")?);
             let remembers = !form.remember_device.is_empty();
             let step = mfa.log_in(&context, token, code, &DeviceInfo::default(), remembers).await?;
-            // Another language would be another request, which cannot show the codes again.
-            page.frame.path = None;
-            show_backup_codes(page, call, step)
+            show_backup_codes(page, call, pending.user(), step)
         }
         _ => {
             mfa.prepare_app(&context, token).await?;
@@ -223,18 +234,21 @@ async fn add_factor(
     }
 }
 
-fn show_backup_codes(page: &Page, call: &Call, step: StepResult) -> Result<Raw, Error> {
-    let frame = &page.frame;
-    let flow = &page.frame.flow;
-    let (next, cookie) = match step.login {
-        LoginResult::Unfinished(login) => (Some(flow.to(next_page(&login.steps))), None),
-        LoginResult::LoggedIn(login) => {
-            let needs_password = login.password_removed && frame.offers.password;
-            (needs_password.then(|| flow.with("/ui/password", "removed=1")), login.cookie)
+fn show_backup_codes(
+    page: &Page,
+    call: &Call,
+    user: UserId,
+    step: StepResult,
+) -> Result<Raw, Error> {
+    let (occasion, cookie) = match step.login {
+        LoginResult::Unfinished(_) => (Occasion::Login, None),
+        LoginResult::LoggedIn(login) if login.password_removed && page.frame.offers.password => {
+            (Occasion::LoginWithoutPassword, login.cookie)
         }
+        LoginResult::LoggedIn(login) => (Occasion::Login, login.cookie),
     };
-    let Raw(response) =
-        page.show(StatusCode::OK, &BackupCodes { page: frame, codes: step.backup_codes, next })?;
+    let kept = KeptSecrets::of(call);
+    let response = backup_codes::reveal(page, kept, user, &step.backup_codes, occasion)?;
     Ok(page.with_new_cookie(call, response, cookie))
 }
 
@@ -253,24 +267,19 @@ async fn show_password(call: Call, _: Empty) -> Result<Raw, Error> {
     let Some(pending) = Pending::at(&page, &call, PASSWORD).await? else {
         return go_on(&page, &call).await;
     };
-    render_password(&page, StatusCode::OK, &pending.open)
-}
-
-fn render_password(page: &Page, status: StatusCode, open: &OpenLogin) -> Result<Raw, Error> {
-    page.show(status, &PasswordPage { page: &page.frame, login_name: open.profile.login_name() })
+    let login_name = pending.open.profile.login_name();
+    page.show(StatusCode::OK, &PasswordPage { page: &page.frame, login_name })
 }
 
 async fn set_password(call: Call, Form(form): Form<StepForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PASSWORD, &form.form_token).await?;
+    let page = Page::posted(&call, PASSWORD, &form.form_token).await?;
     let Some(pending) = Pending::at(&page, &call, PASSWORD).await? else {
         return go_on(&page, &call).await;
     };
-    let status = match replace_password(&page, &call, &pending.token, &form).await {
-        Ok(step) => return page.continue_login(&call, step.login).await,
-        Err(error) if is_outdated(&error) => return go_on(&page, &call).await,
-        Err(error) => page.add_error(error)?,
-    };
-    render_password(&page, status, &pending.open)
+    match replace_password(&page, &call, &pending.token, &form).await {
+        Err(error) if is_outdated(&error) => go_on(&page, &call).await,
+        step => page.continue_login(&call, step?.login).await,
+    }
 }
 
 async fn replace_password(
@@ -288,21 +297,17 @@ async fn show_terms(call: Call, _: Empty) -> Result<Raw, Error> {
     if Pending::at(&page, &call, TERMS).await?.is_none() {
         return go_on(&page, &call).await;
     }
-    render_terms(&page, StatusCode::OK).await
-}
-
-async fn render_terms(page: &Page, status: StatusCode) -> Result<Raw, Error> {
     let settings = page.owner.settings().await?;
-    page.show(
-        status,
-        &TermsPage { page: &page.frame, version: settings.terms.current().unwrap_or_default() },
-    )
+    let version = settings.terms.current().unwrap_or_default();
+    page.show(StatusCode::OK, &TermsPage { page: &page.frame, version })
 }
 
 async fn accept_terms(call: Call, Form(form): Form<StepForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, TERMS, &form.form_token).await?;
-    let is_current = page.owner.settings().await?.terms.current() == Some(form.version.as_str());
-    let Some(pending) = Pending::at(&page, &call, TERMS).await?.filter(|_| is_current) else {
+    let page = Page::posted(&call, TERMS, &form.form_token).await?;
+    if page.owner.settings().await?.terms.current().is_some_and(|it| it != form.version) {
+        return Err(form::outdated(form::OTHER_VALUES));
+    }
+    let Some(pending) = Pending::at(&page, &call, TERMS).await? else {
         return go_on(&page, &call).await;
     };
     let accepted = Mfa::of(&page.owner)
@@ -311,9 +316,6 @@ async fn accept_terms(call: Call, Form(form): Form<StepForm>) -> Result<Raw, Err
     match accepted.map_err(Error::from) {
         Ok(step) => page.continue_login(&call, step.login).await,
         Err(error) if is_outdated(&error) => go_on(&page, &call).await,
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render_terms(&page, status).await
-        }
+        Err(error) => Err(error),
     }
 }

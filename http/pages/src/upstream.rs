@@ -30,7 +30,7 @@ use janua_state::frame::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::account::confirmation::needs_reauthentication;
+use super::form_errors::explained;
 use super::frame::Frame;
 use super::hosted_flow::{HostedFlow, parameter};
 use super::icons::Icon;
@@ -101,7 +101,7 @@ impl ProviderButton {
             icon: Icon::of_provider(&provider.id),
             name: provider.name.clone(),
             label: fill(label, "provider", &provider.name),
-            address: page.frame.flow.with_provider(&provider.id).to(path),
+            address: page.frame.action_in(&page.frame.flow.with_provider(&provider.id), path),
         }
     }
 }
@@ -217,6 +217,10 @@ pub(crate) async fn depart(page: &Page, call: &Call) -> Result<Raw, Error> {
     if matches!(started, Err(RequestError::Unavailable { .. })) && is_connection(page) {
         let frame = &page.frame;
         let t = &page.frame.t;
+        if page.is_posted() {
+            let text = format!("{} {}", t.connection_login_failed, t.connection_help);
+            return Err(explained(Code::ServiceUnavailable.into(), "", text));
+        }
         let mut flow = frame.flow.clone();
         flow.provider = None;
         let sign_in = Anchor { address: flow.to("/ui/sign-in"), label: t.sign_in.clone() };
@@ -426,9 +430,6 @@ async fn link(call: Call, Form(form): Form<ProviderForm>) -> Result<Raw, Error> 
     let context = call.context();
     let start = start(&page);
     let logins = UpstreamLogins::of(&caller.tenant);
-    match logins.start_link(&context, caller, &provider, start, None).await.map_err(Error::from) {
-        Ok(started) => redirect_to_provider(&page, &call, &started),
-        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-        Err(error) => Err(error),
-    }
+    let started = logins.start_link(&context, caller, &provider, start, None).await?;
+    redirect_to_provider(&page, &call, &started)
 }

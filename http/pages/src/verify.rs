@@ -5,23 +5,21 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_actors::error::RequestError;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::Error;
+use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_http::types::fields::FieldValue;
 use janua_identity::email_verification::{EmailVerification, UnprovenAccount};
-use janua_state::frame::command::Rejection;
 use janua_state::identity::email_verification::Confirmation;
 
 use super::cookies::Cookie;
-use super::form_errors::FormErrors;
+use super::form_errors::explained;
 use super::frame::Frame;
 use super::hosted_flow::{HostedFlow, parameter};
-use super::mailed::{Confirm, TokenForm, incomplete};
+use super::mailed::{Confirm, TokenForm, incomplete, usable};
 use super::page::Page;
 
 /// Path of the page.
@@ -49,56 +47,37 @@ struct ProofPage<'a> {
     sign_in: String,
 }
 
-async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let kept = || Cookie::Verification(call.tenant().ok()?.id()).of(&call.app, &call.headers);
-    let token = parameter(&call.query, "token").or_else(kept).unwrap_or_default();
-    let change = parameter(&call.query, "change").unwrap_or_default();
-    let page = Page::of_token(&call, &Secret::given(&token), Purpose::EmailToken).await?;
-    render(&page, &call, StatusCode::OK, &TokenForm { token, change, ..TokenForm::default() }).await
-}
-
 async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    page.frame.path = None;
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     let context = page.mailed_context(&call).await?;
     let token = Secret::given(&form.token);
     let password = form.password.checked("password").ok();
-    let t = &page.frame.t.clone();
-    let status = match EmailVerification::of(&page.owner).confirm(&context, &token, password).await
-    {
-        Ok(confirmation) => {
-            let mut response = page.go_to(match confirmation {
-                Confirmation::Verified => "/ui/done/verified",
-                Confirmation::Changed => "/ui/done/address-changed",
-                Confirmation::Restored => "/ui/done/address-restored",
-            })?;
-            Cookie::Verification(page.owner.id()).clear(&call.app, &mut response);
-            return Ok(Raw(response));
-        }
-        Err(RequestError::Rejected(Rejection::InvalidCredentials, _)) => {
-            page.frame.form_errors = FormErrors::field(t, "password", &t.password_wrong);
-            StatusCode::UNAUTHORIZED
-        }
-        Err(RequestError::Rejected(Rejection::AuthenticationRequired, _)) => {
-            page.frame.form_errors = FormErrors::field(t, "password", &t.password_missing);
-            StatusCode::UNAUTHORIZED
-        }
-        Err(error) => page.add_error(error.into())?,
-    };
-    render(&page, &call, status, &form).await
+    let t = &page.frame.t;
+    let confirmed = EmailVerification::of(&page.owner).confirm(&context, &token, password).await;
+    let confirmation = confirmed.map_err(Error::from).map_err(|error| match error.code() {
+        Code::InvalidCredentials => explained(error, "password", &t.password_wrong),
+        Code::AuthenticationRequired => explained(error, "password", &t.password_missing),
+        _ => error,
+    })?;
+    let mut response = page.go_to(match confirmation {
+        Confirmation::Verified => "/ui/done/verified",
+        Confirmation::Changed => "/ui/done/address-changed",
+        Confirmation::Restored => "/ui/done/address-restored",
+    })?;
+    Cookie::Verification(page.owner.id()).clear(&call.app, &mut response);
+    Ok(Raw(response))
 }
 
 /// Asks for the password, or leads to the login page, which returns to this one.
 fn ask_for_proof(
     page: &Page,
     call: &Call,
-    status: StatusCode,
     token: &str,
     account: &UnprovenAccount,
 ) -> Result<Raw, Error> {
     let flow = HostedFlow { return_page: Some(PATH.into()), ..page.frame.flow.clone() };
     let template = ProofPage { page: &page.frame, token, account, sign_in: flow.to("/ui/sign-in") };
-    let Raw(mut response) = page.show(status, &template)?;
+    let Raw(mut response) = page.show(StatusCode::OK, &template)?;
     // The query is untrusted, and a cookie has attributes.
     let is_plain = token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
     if is_plain && !account.is_new_address {
@@ -107,22 +86,21 @@ fn ask_for_proof(
     Ok(Raw(response))
 }
 
-async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    form: &TokenForm,
-) -> Result<Raw, Error> {
-    let TokenForm { token, change, .. } = form;
-    if token.is_empty() {
-        return incomplete(page, "/ui/sign-in");
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let kept = || Cookie::Verification(call.tenant().ok()?.id()).of(&call.app, &call.headers);
+    let token = Secret::given(&parameter(&call.query, "token").or_else(kept).unwrap_or_default());
+    let change = parameter(&call.query, "change").unwrap_or_default();
+    let mut page = Page::of_token(&call, PATH, &token, Purpose::EmailToken).await?;
+    if token.expose().is_empty() {
+        return incomplete(&page, "/ui/sign-in");
     }
-    let context = page.mailed_context(call).await?;
-    let secret = Secret::given(token);
+    let context = page.mailed_context(&call).await?;
     let verification = EmailVerification::of(&page.owner);
-    if let Some(account) = verification.account_to_prove(&context, &secret).await? {
-        return ask_for_proof(page, call, status, token, &account);
+    if let Some(account) = verification.account_to_prove(&context, &token).await? {
+        return ask_for_proof(&page, &call, token.expose(), &account);
     }
+    let read = verification.require_unused(&token).await;
+    let is_usable = usable(&mut page, read)?.is_some();
     let t = &page.frame.t;
     let (title, lead, submit) = match change.as_str() {
         "new" => (&t.change_title, &t.change_lead, &t.change_submit),
@@ -136,8 +114,8 @@ async fn render(
         action: PATH,
         submit,
         again: "/ui/sign-in",
-        token,
-        change,
+        token: token.expose(),
+        is_usable,
     };
-    page.show(status, &confirm)
+    page.show(StatusCode::OK, &confirm)
 }

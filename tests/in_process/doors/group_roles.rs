@@ -253,7 +253,7 @@ async fn an_administrator_neither_sees_nor_changes_the_mapping() {
     let mut admin = acme.scene.sign_in_to(&acme.path, "admin").await;
     admin.go_to("/ui/organization/settings").await;
     let id = acme.path.rsplit('/').next().unwrap();
-    let token = janua_pages::form::token(admin.cookie("janua-form").unwrap());
+    let token = janua_tests::visitor::form_token(&admin.cookie_header());
     let fields = "action=map-group&group=IT&role=admin";
     let request = admin
         .request(Method::POST, GROUPS)

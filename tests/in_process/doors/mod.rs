@@ -2,6 +2,7 @@
 
 mod company_changes;
 mod employees;
+mod forms;
 mod group_roles;
 mod invitations;
 mod limits;

@@ -175,7 +175,7 @@ async fn a_page_asks_for_the_passkey_and_a_copy_of_the_cookie_gains_nothing() {
     let begin = ann
         .request(Method::POST, "/ui/step-up/passkey")
         .header("content-type", "application/x-www-form-urlencoded")
-        .body(format!("formToken={}", janua_pages::form::token(ann.cookie("janua-form").unwrap())));
+        .body(format!("formToken={}", ann.form_token()));
     let signed = passkey.sign(answer(begin).await.data()).to_string();
     ann.submit(STEP_UP, &[("credential", &signed)]).await;
     ann.expect_heading("Passkeys");

@@ -34,6 +34,7 @@ use janua_state::identity::sessions::Session;
 use janua_state::identity::users::{AccountSource, Changes, NewUser, Profile, Status, User};
 
 use super::arrivals::Arrivals;
+use crate::failures::{DELIVERY_CHECK, MAX_DELIVERY_WAIT};
 use crate::mfa::{LoginResult, Mfa};
 use crate::passwords::{Passwords, Rules};
 use crate::users::Users;
@@ -85,10 +86,6 @@ pub struct NewMember {
     /// Family name.
     pub last_name: Option<String>,
 }
-
-/// Maximum time for which a page waits for the mail server, and the interval of its checks.
-const MAX_DELIVERY_WAIT: Duration = Duration::from_secs(2);
-const DELIVERY_CHECK: Duration = Duration::from_millis(50);
 
 /// State of the last mail of an invitation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -13,11 +13,13 @@ use janua_actors::request::context::Context;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::capability::{AccountPage, Capability};
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::response::output::Raw;
 use janua_http::types::fields::{FieldValue, RequiredName};
 use janua_pages::PageProtocol;
 use janua_pages::account::ignore_missing;
+use janua_pages::form::address::with_query;
+use janua_pages::form::kept::{KeptSecrets, SHOWN_FOR};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::organizations::Tab;
@@ -30,6 +32,9 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
+
+/// The parameter with the id of the key whose secret the page shows.
+const ISSUED: &str = "issued";
 
 /// The lifetimes that the form offers beside the longest one, in days.
 const LIFETIMES: [u32; 3] = [7, 30, 90];
@@ -101,34 +106,61 @@ struct KeyRow {
 struct SecretPage<'a> {
     page: &'a Frame,
     name: &'a str,
-    secret: &'a Secret,
+    /// `None` if the browser no longer has it.
+    secret: Option<Secret>,
     /// URL of the list.
     next: &'a str,
 }
 
+/// Returns the address of the page with the keys of an owner.
+fn list(page: &Page, owner: Owner, query: &str) -> String {
+    let flow = &page.frame.flow;
+    let address = match owner {
+        Owner::User(_) => flow.to(personal::PATH),
+        Owner::Organization(id) => flow.with(organization::PATH, &format!("organization={id}")),
+    };
+    with_query(&address, query)
+}
+
+fn kept_name(call: &Call, key: &str) -> Result<String, Error> {
+    Ok(format!("access key {key} for {}", call.session()?.user()))
+}
+
+impl KeysPage<'_> {
+    /// Shows the list, or the secret of the key that the query names.
+    fn show(&self, call: &Call, page: &Page, owner: Owner) -> Result<Raw, Error> {
+        let issued = parameter(&call.query, ISSUED).unwrap_or_default();
+        let Some(row) = self.keys.iter().find(|row| row.key.id.to_string() == issued) else {
+            return page.show(StatusCode::OK, self);
+        };
+        let secret = KeptSecrets::of(call).get(&kept_name(call, &issued)?);
+        // Somebody else may have rotated the key since.
+        let secret = secret.filter(|secret| secret.expose().starts_with(&row.key.prefix));
+        let next = &list(page, owner, "");
+        page.show(
+            StatusCode::OK,
+            &SecretPage { page: &page.frame, name: &row.key.name, secret, next },
+        )
+    }
+}
+
 impl AccessKeyForm {
-    /// Makes the change. Returns the page with a new secret, or a redirect to the list.
+    /// Makes the change, and redirects to the list or to the page with a new secret.
     async fn submit(
         &self,
+        call: &Call,
         page: &Page,
         context: &Context,
         owner: Owner,
         authority: impl FnOnce() -> Result<Authority, Error> + Send,
     ) -> Result<Raw, Error> {
         let keys = AccessKeys::of(&page.owner);
-        let flow = &page.frame.flow;
-        let list = |query: &str| match owner {
-            Owner::User(_) => flow.with(personal::PATH, query),
-            Owner::Organization(id) => {
-                flow.with(organization::PATH, &format!("organization={id}&{query}"))
-            }
-        };
         let id = || self.id.parse().map_err(|_| Error::not_found());
         let issued = match self.action.as_str() {
             "revoke" => {
                 let revoke = Revoke { owner, id: id()? };
                 ignore_missing(page.owner.propose(context, revoke).await)?;
-                return see_other(&list("done=revoked")).map(Raw);
+                return see_other(&list(page, owner, "done=revoked")).map(Raw);
             }
             "rotate" => keys.rotate(context, owner, id()?).await,
             _ => {
@@ -138,17 +170,10 @@ impl AccessKeyForm {
                 keys.create(context, name, authority()?, expires).await
             }
         };
-        let (key, secret) = match issued.map_err(Error::from) {
-            Err(error) if error.code() == Code::ReauthenticationRequired => {
-                return page.sign_in_again();
-            }
-            issued => issued?,
-        };
-        let next = &list("done=issued");
-        page.show(
-            StatusCode::OK,
-            &SecretPage { page: &page.frame, name: &key.name, secret: &secret, next },
-        )
+        let (key, secret) = issued?;
+        let id = key.id.to_string();
+        let kept = KeptSecrets::of(call).with(&kept_name(call, &id)?, secret.expose(), SHOWN_FOR);
+        kept.send(see_other(&list(page, owner, &format!("{ISSUED}={id}")))?)
     }
 
     /// Returns the parts that both pages have.

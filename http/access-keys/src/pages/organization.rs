@@ -1,6 +1,5 @@
 //! Hosted page with the keys of an organization.
 
-use http::StatusCode;
 use janua_access_keys_state::{Authority, Owner, READ, WRITE};
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
@@ -10,6 +9,7 @@ use janua_identity::roles::Roles;
 use janua_pages::organizations::members::choices;
 use janua_pages::organizations::{OrganizationForm, Selected, show_page, submit_form};
 use janua_state::frame::permission::Permission;
+use serde_json::Value;
 
 use super::{AccessKeyForm, KeysPage};
 
@@ -38,6 +38,10 @@ impl OrganizationForm for AccessKeyForm {
         Ok(Self { organization, role: "viewer".into(), ..Self::default() })
     }
 
+    async fn stored_values(&self, _: &Selected) -> Result<Value, Error> {
+        Ok(Value::Null)
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let organization = selected.organization.id;
         let context = selected.context(WRITE);
@@ -45,10 +49,10 @@ impl OrganizationForm for AccessKeyForm {
             Role::new(&self.role).checked("role").map(|role| Authority::Role { organization, role })
         };
         let owner = Owner::Organization(organization);
-        Ok(self.submit(&selected.page, &context, owner, authority).await?.0)
+        Ok(self.submit(&selected.call, &selected.page, &context, owner, authority).await?.0)
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
         let Selected { call, page, organization, .. } = selected;
         let roles = choices(&Roles::of(&page.owner).list(organization.id).await?, &page.frame.t);
         let tags = |authority: &Authority| {
@@ -59,6 +63,7 @@ impl OrganizationForm for AccessKeyForm {
         let owner = Some(organization.name.as_str());
         let tabs = selected.tabs(PATH);
         let can_change = selected.allows(WRITE);
-        page.show(status, &KeysPage { owner, tabs, roles, can_change, ..common })
+        let template = KeysPage { owner, tabs, roles, can_change, ..common };
+        template.show(call, page, Owner::Organization(organization.id))
     }
 }

@@ -1,6 +1,5 @@
 //! Hosted page with the personal keys of a user.
 
-use http::StatusCode;
 use janua_access_keys_state::{Authority, Owner};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -10,7 +9,7 @@ use janua_http::response::output::Raw;
 use janua_pages::form::optional;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::organizations::permissions::{self, FormWithPermissions, RelevantPermissions};
-use janua_pages::organizations::{Tab, add_error, memberships, organization_id};
+use janua_pages::organizations::{Tab, explain, memberships, organization_id};
 use janua_pages::page::Page;
 
 use super::AccessKeyForm;
@@ -28,8 +27,10 @@ pub(super) fn endpoints() -> [Endpoint; 2] {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let organization = parameter(&call.query, "for").unwrap_or_default();
-    let form = AccessKeyForm { organization, ..AccessKeyForm::default() };
-    render(&call, &Page::of(&call, PATH).await?, &form, StatusCode::OK).await
+    let page = Page::of(&call, PATH).await?;
+    let form =
+        page.frame.refused_form().unwrap_or(AccessKeyForm { organization, ..Default::default() });
+    render(&call, &page, &form).await
 }
 
 async fn submit(
@@ -39,7 +40,7 @@ async fn submit(
     if form.action != "revoke" {
         call.require_within_limit()?;
     }
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     let user = call.session()?.user();
     let authority = || -> Result<Authority, Error> {
         let organization =
@@ -50,18 +51,12 @@ async fn submit(
             permissions: permissions::parse(&form.permissions)?,
         })
     };
-    let submitted = form.submit(&page, &call.context(), Owner::User(user), authority).await;
-    let Err(error) = submitted else { return submitted };
-    let status = add_error(&mut page, error)?;
-    render(&call, &page, &form, status).await
+    let submitted = form.submit(&call, &page, &call.context(), Owner::User(user), authority).await;
+    submitted.map_err(|error| explain(&page, error))
 }
 
-async fn render(
-    call: &Call,
-    page: &Page,
-    form: &AccessKeyForm,
-    status: StatusCode,
-) -> Result<Raw, Error> {
+async fn render(call: &Call, page: &Page, form: &AccessKeyForm) -> Result<Raw, Error> {
+    let owner = Owner::User(call.session()?.user());
     let all = memberships(call).await?;
     let tags = |authority: &Authority| {
         let found = all.iter().find(|one| Some(one.organization.id) == authority.organization());
@@ -71,7 +66,7 @@ async fn render(
         }
         tags
     };
-    let mut template = form.page(call, page, Owner::User(call.session()?.user()), tags).await?;
+    let mut template = form.page(call, page, owner, tags).await?;
     let tab = |id: &str, label: &str| Tab {
         label: label.into(),
         address: page.frame.flow.with(PATH, &format!("for={id}")),
@@ -86,5 +81,5 @@ async fn render(
         }
         template.tabs.push(tab);
     }
-    page.show(status, &template)
+    template.show(call, page, owner)
 }

@@ -23,6 +23,7 @@ use janua_pages::page::{Page, see_other};
 use janua_pages::texts::{OpenidTexts, fill};
 use serde::{Deserialize, Serialize};
 
+use super::outcome::Outcome;
 use super::{DecisionForm, views};
 use crate::protocol;
 
@@ -156,7 +157,7 @@ impl Departure {
             return self.redirect(&page, arrival);
         }
         page.frame.flow.pending = Some(provider.encrypt_pending(&self, "")?);
-        if arrival == Arrival::ForeignForm {
+        if arrival == Arrival::ForeignForm || page.is_posted() {
             return page.go_to(PATH).map(Raw);
         }
         page.frame.path = Some(PATH);
@@ -211,8 +212,7 @@ async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
     if form.decision != "allow" {
-        let t = &page.frame.t.openid;
-        return views::result(&page, "shield", &t.leave_denied_title, &t.close_page);
+        return Outcome::Stayed.show(&page);
     }
     resume(&call, page, Arrival::Decision).await
 }
@@ -221,6 +221,6 @@ async fn resume(call: &Call, page: Page, arrival: Arrival) -> Result<Raw, Error>
     let text = page.frame.flow.pending.as_deref().unwrap_or_default();
     match protocol::provider(call)?.decrypt_pending::<Departure>(text) {
         Some(departure) => departure.send(page, call.session().ok(), arrival).await,
-        None => views::expired(&page),
+        None => Outcome::Expired.show(&page),
     }
 }

@@ -4,11 +4,11 @@ use askama::Template;
 use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::Error;
+use janua_http::error::{Code, Error};
 use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::Raw;
 use janua_openid_actors::{AuthorizationRequest, LoginRequirements, OAuthError, Prompt, Target};
-use janua_pages::form_errors::FormErrors;
+use janua_pages::form_errors::{FormErrors, explained};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::page::Page;
@@ -54,7 +54,8 @@ struct UserCodeForm {
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = first_page(&call, &call.query).await?;
     let Some(user_code) = parameter(&call.query, "user_code") else {
-        return render(page, StatusCode::OK, "");
+        let refused = page.frame.refused_value("user_code").unwrap_or_default().to_owned();
+        return render(page, StatusCode::OK, &refused);
     };
     // A code in the address is a guess like one in the form.
     protocol::count(&call, Limit::Authentication)?;
@@ -62,8 +63,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn submit(call: Call, Form(form): Form<UserCodeForm>) -> Result<Raw, Error> {
-    let page = first_page(&call, &call.query).await?;
-    page.check_form(&call, &form.form_token)?;
+    let page = first_page(&call, &call.query).await?.with_form(&call, &form.form_token)?;
     enter(&call, page, &form.user_code).await
 }
 
@@ -94,14 +94,18 @@ async fn enter(call: &Call, page: Page, user_code: &str) -> Result<Raw, Error> {
 
 fn reject(mut page: Page, user_code: &str) -> Result<Raw, Error> {
     let text = &page.frame.t.openid.device_code_wrong;
+    if page.is_posted() {
+        return Err(explained(Code::ValidationError.into(), "user_code", text));
+    }
     page.frame.form_errors = FormErrors::field(&page.frame.t, "user_code", text);
-    render(page, StatusCode::BAD_REQUEST, &format!("{user_code:.MAX_REPEATED_LETTERS$}"))
+    render(page, StatusCode::BAD_REQUEST, user_code)
 }
 
 fn render(mut page: Page, status: StatusCode, user_code: &str) -> Result<Raw, Error> {
     // The links to other languages are relative to this address.
     page.frame.path = Some("");
     let frame = &page.frame;
-    let action = frame.flow.to(&PATH.replace("{tenantId}", page.owner.id().as_str()));
+    let user_code = &format!("{user_code:.MAX_REPEATED_LETTERS$}");
+    let action = frame.action(&PATH.replace("{tenantId}", page.owner.id().as_str()));
     views::show(&page, status, &DevicePage { page: frame, t: &frame.t.openid, action, user_code })
 }

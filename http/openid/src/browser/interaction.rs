@@ -22,6 +22,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::departure::{Arrival, Departure};
+use super::outcome::Outcome;
 use super::views::{self, Subject};
 use crate::authorization_parameters::invalid;
 use crate::protocol;
@@ -41,8 +42,6 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase", default)]
 struct AuthorizationForm {
     form_token: String,
-    /// Id of the user to whom the page was shown.
-    user: String,
     /// Answer of the consent page: `allow` or `deny`.
     decision: String,
     /// Id of the organization that the consent page has named.
@@ -82,7 +81,7 @@ async fn resume(
     let provider = protocol::provider(call)?;
     let pending = page.frame.flow.pending.as_deref().unwrap_or_default();
     let Some(request) = provider.decrypt_pending::<AuthorizationRequest>(pending) else {
-        return views::expired(&page);
+        return Outcome::Expired.show(&page);
     };
     page.frame.path = None;
     let client = match current_client(&provider, &request).await {
@@ -206,6 +205,9 @@ impl Interaction<'_> {
         {
             return Ok(sent);
         }
+        if self.page.is_posted() {
+            return self.page.go_to(PATH).map(Raw);
+        }
         views::step(self, step).await
     }
 
@@ -221,10 +223,6 @@ impl Interaction<'_> {
         if form.decision == "deny" || form.action == "cancel" {
             let reason = "The user has denied the request";
             return self.fail(OAuthError::new(ErrorCode::AccessDenied, reason)).await;
-        }
-        // Another user may have signed in, in another tab, since the page was shown.
-        if self.caller.as_ref().is_none_or(|caller| caller.user().to_string() != form.user) {
-            return self.advance().await;
         }
         match self.next_step().await {
             Ok(Step::Consent(organization)) if form.decision == "allow" => {
@@ -245,7 +243,7 @@ impl Interaction<'_> {
                 self.advance().await
             }
             Ok(Step::Access(AccessStep::VerifyEmail)) if form.action == "verify" => {
-                self.send_verification().await
+                self.page.send_verification(self.call, self.signed_in()?, PATH).await
             }
             _ => self.advance().await,
         }
@@ -261,17 +259,6 @@ impl Interaction<'_> {
     async fn next_step(&self) -> Result<Step, OAuthError> {
         let Some(caller) = &self.caller else { return Ok(Step::Login) };
         self.provider.next_step(&self.request, &self.client, caller, self.call.client).await
-    }
-
-    async fn send_verification(mut self) -> Result<Raw, Error> {
-        let caller = self.signed_in()?;
-        match self.page.send_verification(self.call, caller, PATH).await {
-            Err(error) => {
-                self.page.add_error(error)?;
-                self.advance().await
-            }
-            sent => sent,
-        }
     }
 
     async fn complete(
@@ -291,10 +278,7 @@ impl Interaction<'_> {
             Err(error) => self.fail(error).await,
             Ok(Completion::Response(code)) => self.respond(Ok(code)).await,
             Ok(Completion::Refused(step)) => self.show_step(step).await,
-            Ok(Completion::DeviceApproved) => {
-                let t = &self.page.frame.t.openid;
-                views::result(&self.page, "check", &t.device_done_title, &t.device_done_lead)
-            }
+            Ok(Completion::DeviceApproved) => Outcome::DeviceApproved.show(&self.page),
         }
     }
 
@@ -305,7 +289,7 @@ impl Interaction<'_> {
         }
         match error {
             OAuthError::Rejected(ErrorCode::AccessDenied, _) => self.deny_device().await,
-            OAuthError::Rejected(..) => views::expired(&self.page),
+            OAuthError::Rejected(..) => Outcome::Expired.show(&self.page),
             OAuthError::Request(error) => Err(error.into()),
         }
     }
@@ -313,16 +297,15 @@ impl Interaction<'_> {
     async fn deny_device(&self) -> Result<Raw, Error> {
         let (Target::Device { user_code }, Some(caller)) = (&self.request.target, &self.caller)
         else {
-            return views::expired(&self.page);
+            return Outcome::Expired.show(&self.page);
         };
         let context = self.call.context().for_step().by(caller);
-        let t = &self.page.frame.t.openid;
         let deny = DecideDevice { user_code: user_code.clone(), approval: None };
         match self.provider.tenant().propose(&context, deny).await {
-            Ok(()) => {
-                views::result(&self.page, "shield", &t.device_denied_title, &t.device_denied_lead)
+            Ok(()) => Outcome::DeviceDenied.show(&self.page),
+            Err(RequestError::Rejected(Rejection::InvalidToken, _)) => {
+                Outcome::Expired.show(&self.page)
             }
-            Err(RequestError::Rejected(Rejection::InvalidToken, _)) => views::expired(&self.page),
             Err(error) => Err(error.into()),
         }
     }

@@ -16,12 +16,12 @@ use janua_openid_actors::{
 use janua_openid_state::{Client, ClientId};
 use janua_pages::cookies::Cookie;
 use janua_pages::frame::Frame;
-use janua_pages::notice::{Anchor, Notice};
 use janua_pages::page::Page;
 use janua_pages::texts::{OpenidTexts, fill};
 use serde::{Deserialize, Serialize};
 
 use super::departure::{Arrival, Departure};
+use super::outcome::Outcome;
 use super::views::{self, Subject};
 use super::{DecisionForm, FormText, first_page};
 use crate::parameters::{Parameters, check_length};
@@ -221,7 +221,7 @@ async fn find_client(
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    let Some(request) = pending(&call, &page).await? else { return views::expired(&page) };
+    let Some(request) = pending(&call, &page).await? else { return Outcome::Expired.show(&page) };
     let caller = page.session(&call).await?;
     advance(&call, page, request, caller).await
 }
@@ -229,10 +229,9 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
-    let Some(request) = pending(&call, &page).await? else { return views::expired(&page) };
+    let Some(request) = pending(&call, &page).await? else { return Outcome::Expired.show(&page) };
     if form.decision != "allow" {
-        let t = &page.frame.t.openid;
-        return views::result(&page, "user", &t.logout_kept_title, &t.close_page);
+        return Outcome::SignedIn.show(&page);
     }
     let caller = page.session(&call).await?;
     log_out(&call, page, request, caller, Arrival::Decision).await
@@ -285,24 +284,13 @@ async fn log_out(
             let url = protocol::provider(call)?.saml_logout_url(target).await?;
             Departure::of_url(url).send(page, None, arrival).await?
         }
-        destination => confirm(&mut page, &destination)?,
+        Destination::Page => Outcome::SignedOut.show(&page)?,
+        Destination::RejectedAddress => Outcome::RejectedAddress.show(&page)?,
+        Destination::RejectedHint => Outcome::RejectedHint.show(&page)?,
+        Destination::MissingHint => Outcome::MissingHint.show(&page)?,
     };
     if let Some(caller) = &caller {
         Cookie::Session(caller.tenant.id()).clear(&call.app, &mut response);
     }
     Ok(Raw(response))
-}
-
-/// Shows the page that confirms the logout.
-fn confirm(page: &mut Page, destination: &Destination) -> Result<Raw, Error> {
-    page.frame.flow.pending = None;
-    let frame = &page.frame;
-    let t = &page.frame.t;
-    let lead = destination.rejection(&t.openid).unwrap_or(&t.signed_out_lead);
-    let link = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.clone() };
-    views::show(
-        page,
-        StatusCode::OK,
-        &Notice::new(frame, &t.signed_out_title, [lead]).with(link).with_icon("check"),
-    )
 }

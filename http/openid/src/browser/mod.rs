@@ -9,6 +9,7 @@ mod departure;
 mod device;
 mod interaction;
 pub(crate) mod logout;
+mod outcome;
 pub(crate) mod referrer;
 mod saml;
 mod views;
@@ -44,6 +45,7 @@ pub(crate) fn capability() -> Capability {
         interaction::endpoints(),
         departure::endpoints(),
         logout::pages(),
+        outcome::endpoints(),
         applications::endpoints(),
     ];
     let hosted = hosted.into_iter().flatten().map(|page| page.with_protocol(&PageProtocol));

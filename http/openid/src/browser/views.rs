@@ -9,7 +9,6 @@ use janua_openid_actors::{OAuthError, Step, Target, shorten};
 use janua_openid_state::{Client, ResourceServer, Source, scopes};
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::receiver_of;
-use janua_pages::notice::Notice;
 use janua_pages::page::{OPENER_POLICY, Page};
 use janua_pages::requirement::{Button, Requirement, Visitor};
 use janua_pages::texts::{OpenidTexts, fill};
@@ -166,6 +165,9 @@ pub(super) fn problem(page: &Page, mut subject: Subject, error: OAuthError) -> R
         OAuthError::Rejected(code, reason) => (code, reason),
         OAuthError::Request(error) => return Err(error.into()),
     };
+    if page.is_posted() {
+        return page.show_again();
+    }
     let frame = &page.frame;
     let t = &page.frame.t.openid;
     for text in [&mut subject.client_id, &mut subject.redirect_uri].into_iter().flatten() {
@@ -173,26 +175,6 @@ pub(super) fn problem(page: &Page, mut subject: Subject, error: OAuthError) -> R
     }
     let template = Problem { page: frame, t, subject, code: code.name(), reason: &reason };
     show_without_form(page, StatusCode::BAD_REQUEST, &template)
-}
-
-/// Shows the page for a request that is no longer pending.
-pub(super) fn expired(page: &Page) -> Result<Raw, Error> {
-    let t = &page.frame.t.openid;
-    show(
-        page,
-        StatusCode::BAD_REQUEST,
-        &Notice::new(&page.frame, &t.expired_title, [&t.expired_lead]).with_icon("clock"),
-    )
-}
-
-/// Shows the last page of a request that does not return to a client.
-pub(super) fn result(
-    page: &Page,
-    icon: &'static str,
-    title: &str,
-    lead: &str,
-) -> Result<Raw, Error> {
-    show(page, StatusCode::OK, &Notice::new(&page.frame, title, [lead]).with_icon(icon))
 }
 
 /// Shows a page that a client may have opened in a popup.
@@ -213,7 +195,8 @@ pub(super) fn show_without_form(
     status: StatusCode,
     template: &impl Template,
 ) -> Result<Raw, Error> {
-    let Raw(mut response) = show(page, status, template)?;
+    let Raw(mut response) = page.show_departure(status, template)?;
+    response.headers_mut().remove(OPENER_POLICY);
     response.headers_mut().remove(SET_COOKIE);
     Ok(Raw(response))
 }

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use http::StatusCode;
-use janua_base::secret::Secret;
+use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -13,7 +13,10 @@ use janua_identity::mfa::{Enrolment, Mfa};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::{current_password, needs_reauthentication};
+use super::confirmation::{current_password, explain_password};
+use crate::backup_codes::{self, Occasion};
+use crate::form::kept::{KeptSecrets, SHOWN_FOR};
+use crate::form_errors::explained;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::page::Page;
@@ -36,17 +39,8 @@ struct Authenticator<'a> {
     active: String,
     /// True if a new app must present its first code.
     is_enrolling: bool,
-    /// Secret of the new app, which the page shows once.
+    /// Secret of the new app, while the browser keeps it.
     enrolment: Option<Enrolment>,
-}
-
-#[derive(Template)]
-#[template(path = "backup_codes.html")]
-pub(crate) struct BackupCodes<'a> {
-    pub page: &'a Frame,
-    pub codes: Vec<Secret>,
-    /// Address of the next page; `None` if the flow continues as after a login.
-    pub next: Option<String>,
 }
 
 /// Fields of the forms on the page.
@@ -63,81 +57,72 @@ pub struct AuthenticatorForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    render(&page, &call, StatusCode::OK, false, None).await
-}
-
-async fn act(call: Call, Form(form): Form<AuthenticatorForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match change(&mut page, &call, &form).await {
-        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-        // The state of the app has changed in the meantime.
-        Err(error) if error.code() == Code::ResourceNotFound => page.go_to(PATH).map(Raw),
-        Err(error) => {
-            let status = page.add_change_error(error)?;
-            render(&page, &call, status, form.action == "enable", None).await
-        }
-        changed => changed,
-    }
-}
-
-async fn change(page: &mut Page, call: &Call, form: &AuthenticatorForm) -> Result<Raw, Error> {
     let caller = call.session()?;
-    let context = call.context();
-    let tenant = &caller.tenant;
-    let code = OneTimeCode::new(form.code.trim());
-    let (codes, cookie) = match form.action.as_str() {
-        "enroll" => {
-            let password = current_password(caller, &form.current_password)?;
-            let enrolment = Mfa::of(tenant).enroll_totp(&context, caller, password).await?;
-            page.frame.path = None;
-            return render(page, call, StatusCode::OK, true, Some(enrolment)).await;
-        }
-        "enable" => {
-            let code = code.checked("code")?;
-            Mfa::of(tenant).enable_totp(&context, caller, code.expose()).await?
-        }
-        "renew" => {
-            let password = current_password(caller, &form.current_password)?;
-            let code = code.checked("code")?;
-            let code = Some(code.expose());
-            (Mfa::of(tenant).renew_backup_codes(&context, caller, password, code).await?, None)
-        }
-        "disable" => {
-            let password = current_password(caller, &form.current_password)?;
-            let code = code.checked("code")?;
-            Mfa::of(tenant).disable_totp(&context, caller, password, code.expose()).await?;
-            return page.go_to_with(PATH, "done=1").map(Raw);
-        }
-        _ => return Err(Error::not_found()),
+    let user = &caller.active.user;
+    let mfa = Mfa::of(&caller.tenant);
+    let factors = mfa.factors(caller).await?;
+    let is_enrolling = factors.totp.is_none() && parameter(&call.query, "enroll").is_some();
+    let enrolment = match KeptSecrets::of(&call).get(&kept_name(caller)).filter(|_| is_enrolling) {
+        Some(secret) => Some(mfa.enrolment_of(&secret, user.profile.login_name()).await?),
+        None => None,
     };
-    // Another language would be another request, which cannot show the codes again.
-    page.frame.path = None;
-    let Raw(response) = page.show(
-        StatusCode::OK,
-        &BackupCodes { page: &page.frame, codes, next: Some(page.frame.flow.next_page()) },
-    )?;
-    Ok(page.with_new_cookie(call, response, cookie))
-}
-
-async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    is_enrolling: bool,
-    enrolment: Option<Enrolment>,
-) -> Result<Raw, Error> {
-    let caller = call.session()?;
-    let factors = Mfa::of(&caller.tenant).factors(caller).await?;
     let active = factors
         .totp
         .map(|_| fill(&page.frame.t.app_on, "number", &factors.backup_codes.to_string()));
     let template = Authenticator {
         page: &page.frame,
         done: parameter(&call.query, "done").map(|_| page.frame.t.app_removed.as_str()),
-        has_password: caller.active.user.password.is_some(),
+        has_password: user.password.is_some(),
         active: active.unwrap_or_default(),
         is_enrolling,
         enrolment,
     };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
+}
+
+fn kept_name(caller: &SessionCaller) -> String {
+    format!("new app of {}", caller.user())
+}
+
+async fn act(call: Call, Form(form): Form<AuthenticatorForm>) -> Result<Raw, Error> {
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
+    change(&page, &call, &form).await.map_err(|error| match error.code() {
+        // An app is no way to sign in, so only the rule for second factors needs it.
+        Code::LastLoginMethod => explained(error, "", &page.frame.t.app_required),
+        _ => explain_password(&page, error),
+    })
+}
+
+async fn change(page: &Page, call: &Call, form: &AuthenticatorForm) -> Result<Raw, Error> {
+    let caller = call.session()?;
+    let context = call.context();
+    let mfa = Mfa::of(&caller.tenant);
+    let code = OneTimeCode::new(form.code.trim());
+    let kept = KeptSecrets::of(call).without(&kept_name(caller));
+    let (codes, cookie) = match form.action.as_str() {
+        "enroll" => {
+            let password = current_password(caller, &form.current_password)?;
+            let enrolment = mfa.enroll_totp(&context, caller, password).await?;
+            let kept = kept.with(&kept_name(caller), enrolment.secret.expose(), SHOWN_FOR);
+            return kept.send(page.go_to_with(PATH, "enroll=1")?);
+        }
+        "enable" => {
+            let code = code.checked("code")?;
+            mfa.enable_totp(&context, caller, code.expose()).await?
+        }
+        "renew" => {
+            let password = current_password(caller, &form.current_password)?;
+            let code = code.checked("code")?;
+            (mfa.renew_backup_codes(&context, caller, password, Some(code.expose())).await?, None)
+        }
+        "disable" => {
+            let password = current_password(caller, &form.current_password)?;
+            let code = code.checked("code")?;
+            mfa.disable_totp(&context, caller, password, code.expose()).await?;
+            return page.go_to_with(PATH, "done=1").map(Raw);
+        }
+        _ => return Err(Error::not_found()),
+    };
+    let response = backup_codes::reveal(page, kept, caller.user(), &codes, Occasion::Change)?;
+    Ok(page.with_new_cookie(call, response, cookie))
 }

@@ -10,12 +10,15 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, json};
 use janua_http::types::fields::{Confirmation, FieldValue, Password};
 use janua_http::types::resources::Exported;
+use janua_identity::previews::Previews;
 use janua_identity::users::{MAX_EVENTS, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::{current_password, needs_reauthentication};
+use super::confirmation::{current_password, explain_password};
+use crate::consequences::sentences;
 use crate::cookies::Cookie;
+use crate::form_errors;
 use crate::frame::Frame;
 use crate::page::Page;
 
@@ -39,6 +42,8 @@ struct Data<'a> {
     page: &'a Frame,
     has_password: bool,
     allows_deletion: bool,
+    /// The things that end with the account, or the reason for which it cannot be deleted.
+    consequences: Vec<String>,
 }
 
 /// Fields of the form that deletes the account.
@@ -52,8 +57,25 @@ pub struct DeleteAccountForm {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let page = Page::of(&call, PATH).await?;
-    render(&page, &call, StatusCode::OK).await
+    let mut page = Page::of(&call, PATH).await?;
+    let has_password = call.session()?.active.user.password.is_some();
+    let allows_deletion = page.owner.settings().await?.account.deletion;
+    let consequences = bind_consequences(&mut page, &call).await?;
+    let template = Data { page: &page.frame, has_password, allows_deletion, consequences };
+    page.show(StatusCode::OK, &template)
+}
+
+/// Returns the sentences of the preview, and binds the form to them.
+async fn bind_consequences(page: &mut Page, call: &Call) -> Result<Vec<String>, Error> {
+    let context = call.context();
+    let preview = Previews::of(&page.owner).delete_own_account(&context, call.session()?).await;
+    let (ends, obstacle) = match preview.map_err(Error::from) {
+        Ok(found) => (sentences(&page.frame.t, &found, None), None),
+        Err(error) if error.code().status().is_server_error() => return Err(error),
+        Err(error) => (Vec::new(), form_errors::text(&error, &page.frame)),
+    };
+    page.bind(&ends)?;
+    Ok(ends.into_iter().chain(obstacle).collect())
 }
 
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -75,18 +97,11 @@ async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
 
 async fn delete(call: Call, Form(form): Form<DeleteAccountForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match delete_account(&call, &form).await {
-        Ok(()) => {
-            let mut response = page.go_to("/ui/done/deleted")?;
-            Cookie::Session(page.owner.id()).clear(&call.app, &mut response);
-            Ok(Raw(response))
-        }
-        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-        Err(error) => {
-            let status = page.add_change_error(error)?;
-            render(&page, &call, status).await
-        }
-    }
+    bind_consequences(&mut page, &call).await?;
+    delete_account(&call, &form).await.map_err(|error| explain_password(&page, error))?;
+    let mut response = page.go_to("/ui/done/deleted")?;
+    Cookie::Session(page.owner.id()).clear(&call.app, &mut response);
+    Ok(Raw(response))
 }
 
 async fn delete_account(call: &Call, form: &DeleteAccountForm) -> Result<(), Error> {
@@ -95,10 +110,4 @@ async fn delete_account(call: &Call, form: &DeleteAccountForm) -> Result<(), Err
     form.confirmation.checked("confirmation")?;
     Users::of(&caller.tenant).delete_own(&call.context(), caller, password).await?;
     Ok(())
-}
-
-async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Error> {
-    let has_password = call.session()?.active.user.password.is_some();
-    let allows_deletion = page.owner.settings().await?.account.deletion;
-    page.show(status, &Data { page: &page.frame, has_password, allows_deletion })
 }

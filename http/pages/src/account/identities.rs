@@ -13,7 +13,6 @@ use janua_state::identity::linked_accounts::Identity;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::needs_reauthentication;
 use super::ignore_missing;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
@@ -67,37 +66,21 @@ pub(super) async fn has_content(page: &Page, call: &Call) -> Result<bool, Error>
     Ok(!UpstreamLogins::of(&page.owner).identities(call.session()?).await?.is_empty())
 }
 
-async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let page = Page::of(&call, PATH).await?;
-    let done = parameter(&call.query, "done").map(|_| page.frame.t.identity_unlinked.as_str());
-    render(&page, &call, StatusCode::OK, done).await
-}
-
 async fn unlink(call: Call, Form(form): Form<IdentityForm>) -> Result<Raw, Error> {
-    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
     let caller = call.session()?;
     let context = call.context();
-    let unlinked =
-        UpstreamLogins::of(&caller.tenant).unlink(&context, caller, &form.identity, None).await;
-    match ignore_missing(unlinked) {
-        Ok(()) => page.go_to_with(PATH, "done=1").map(Raw),
-        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&page, &call, status, None).await
-        }
-    }
+    let logins = UpstreamLogins::of(&caller.tenant);
+    ignore_missing(logins.unlink(&context, caller, &form.identity, None).await)?;
+    page.go_to_with(PATH, "done=1").map(Raw)
 }
 
-async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    done: Option<&str>,
-) -> Result<Raw, Error> {
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = &Page::of(&call, PATH).await?;
+    let done = parameter(&call.query, "done").map(|_| page.frame.t.identity_unlinked.as_str());
     let caller = call.session()?;
     let t = &page.frame.t;
-    let providers = crate::upstream::linkable(page, call).await?;
+    let providers = crate::upstream::linkable(page, &call).await?;
     let identities = UpstreamLogins::of(&caller.tenant).identities(caller).await?;
     let is_linked = |id: &str| identities.iter().any(|one| one.account.provider == id);
     let links = providers.iter().filter(|provider| provider.enabled && !is_linked(&provider.id));
@@ -121,5 +104,5 @@ async fn render(
         email: account.email.unwrap_or_default(),
     };
     let identities = identities.into_iter().map(row).collect();
-    page.show(status, &Identities { page: &page.frame, done, identities, links })
+    page.show(StatusCode::OK, &Identities { page: &page.frame, done, identities, links })
 }

@@ -1,15 +1,12 @@
 //! The invitations of the user, on the account page and in the step for a first organization.
 
-use http::StatusCode;
 use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
-use janua_http::response::output::Raw;
 use janua_identity::organizations::{Invitations, ReceivedInvitation};
 use janua_state::frame::pagination::PageRequest;
 
-use super::{AccountForm, PATH, render};
-use crate::form_errors::{self, FormErrors};
+use crate::form_errors::{above_form, explained};
 use crate::hosted_flow::parameter;
 use crate::page::Page;
 
@@ -34,22 +31,9 @@ pub(crate) async fn list(page: &Page, call: &Call, path: &str) -> Result<Invitat
     Ok(InvitationList { rows: found.items, next })
 }
 
-/// Accepts an invitation, or shows the page with the reason for a rejection.
-pub(super) async fn accept(mut page: Page, call: &Call, form: &AccountForm) -> Result<Raw, Error> {
-    match join(call, &form.organization, &form.invitation).await {
-        Ok(organization) => {
-            page.choose(organization);
-            page.go_to_with(PATH, "done=joined").map(Raw)
-        }
-        Err(error) => {
-            let status = add_error(&mut page, error)?;
-            render(&page, call, status).await
-        }
-    }
-}
-
 /// Accepts the invitation with the ids of a form.
 pub(crate) async fn join(
+    page: &Page,
     call: &Call,
     organization: &str,
     id: &str,
@@ -58,17 +42,12 @@ pub(crate) async fn join(
     let context = call.context();
     let organization = organization.parse().map_err(|_| Error::not_found())?;
     let id = id.parse().map_err(|_| Error::not_found())?;
-    Invitations::of(&caller.tenant).accept_listed(&context, caller, organization, id).await?;
-    Ok(organization)
-}
-
-/// Adds the reason for a rejection to the page.
-pub(crate) fn add_error(page: &mut Page, error: Error) -> Result<StatusCode, Error> {
-    let text = match error.code() {
-        Code::ResourceNotFound => Some(page.frame.t.invitation_ended_title.clone()),
-        _ => form_errors::text(&error, &page.frame),
-    };
-    let Some(text) = text else { return Err(error) };
-    page.frame.form_errors = FormErrors::general(text);
-    Ok(error.code().status())
+    let invitations = Invitations::of(&caller.tenant);
+    match invitations.accept_listed(&context, caller, organization, id).await.map_err(Error::from) {
+        Ok(_) => Ok(organization),
+        Err(error) if error.code() == Code::ResourceNotFound => {
+            Err(explained(error, "", &page.frame.t.invitation_ended_title))
+        }
+        Err(error) => Err(above_form(&page.frame, error)),
+    }
 }

@@ -1,6 +1,6 @@
 //! Hosted account page: the user's login methods, invitations and sessions.
 
-pub mod confirmation;
+pub(crate) mod confirmation;
 pub mod navigation;
 
 mod authenticator;
@@ -9,8 +9,6 @@ mod identities;
 pub(crate) mod invitations;
 mod profile;
 mod sessions;
-
-pub(crate) use authenticator::BackupCodes;
 
 use askama::Template;
 use http::StatusCode;
@@ -40,10 +38,11 @@ use super::form_errors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::invitation::role_title;
+use super::organizations::joining;
 use super::page::Page;
 use super::texts::{count, fill};
 
-const PATH: &str = "/ui/account";
+pub(crate) const PATH: &str = "/ui/account";
 
 /// The redirects from the roots of the server and of the pages, as visitors type them.
 pub fn redirects() -> [Endpoint; 2] {
@@ -80,8 +79,11 @@ struct Account<'a> {
     /// True if the address is verified.
     is_verified: bool,
     has_email: bool,
+    /// Text about the mail for an address that is not verified.
+    unverified: Option<String>,
     methods: Vec<MethodRow<'a>>,
     invitations: invitations::InvitationList,
+    offer: Option<joining::Offer>,
     sessions: Vec<sessions::SessionRow>,
     devices: Vec<KnownDevice>,
 }
@@ -148,10 +150,7 @@ async fn redirect(call: Call, _: Empty) -> Result<Redirect, Error> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    render(&Page::of(&call, PATH).await?, &call, StatusCode::OK).await
-}
-
-async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Error> {
+    let page = &Page::of(&call, PATH).await?;
     let caller = call.session()?;
     if let Some(organization) = caller.active.restriction {
         return show_restricted(page, organization);
@@ -181,12 +180,14 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         done,
         is_verified: user.profile.email_verified,
         has_email: user.profile.email.is_some(),
+        unverified: page.verification_note(&user.profile).await?,
         methods: methods(caller, frame).await?,
-        invitations: invitations::list(page, call, PATH).await?,
+        invitations: invitations::list(page, &call, PATH).await?,
+        offer: joining::find(page, &call).await?,
         sessions: sessions::list(caller, t).await?,
         devices,
     };
-    page.show(status, &account)
+    page.show(StatusCode::OK, &account)
 }
 
 /// Reads the state of each login method that the navigation offers.
@@ -234,13 +235,15 @@ fn show_restricted(page: &Page, organization: OrganizationId) -> Result<Raw, Err
 }
 
 async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
-    let page = Page::posted(&call, PATH, &form.form_token).await?;
+    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     let caller = call.session()?;
     let context = call.context();
     match form.action.as_str() {
         "accept" => {
             call.require_within_limit()?;
-            return invitations::accept(page, &call, &form).await;
+            let id = invitations::join(&page, &call, &form.organization, &form.invitation).await?;
+            page.choose(id);
+            return page.go_to_with(PATH, "done=joined").map(Raw);
         }
         "end" => {
             let session = form.session.parse().map_err(|_| Error::not_found())?;

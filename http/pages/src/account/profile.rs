@@ -17,7 +17,6 @@ use janua_state::identity::users::{AccountField, Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::confirmation::needs_reauthentication;
 use crate::form::optional;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
@@ -36,8 +35,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 struct ProfilePage<'a> {
     page: &'a Frame,
     done: Option<String>,
-    /// Text about an address that is not verified; empty if there is none.
-    unverified: String,
+    /// Text about the mail for an address that is not verified.
+    unverified: Option<String>,
     /// True if the current address is not verified.
     is_verified: bool,
     verifies_email: bool,
@@ -75,21 +74,24 @@ pub struct ProfileForm {
     code: String,
 }
 
-async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let page = Page::of(&call, PATH).await?;
-    render(&page, &call, StatusCode::OK, ProfileForm::default()).await
-}
-
 async fn act(call: Call, Form(form): Form<ProfileForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match change(&call, &form).await {
-        Ok(done) => page.go_to_with(PATH, &format!("done={done}")).map(Raw),
-        Err(error) if needs_reauthentication(&error) => page.reauthenticate(&error),
-        Err(error) => {
-            let status = page.add_error(error)?;
-            render(&page, &call, status, form).await
-        }
+    if form.action == "save" {
+        bind(&mut page, &call.session()?.active.user.profile)?;
     }
+    let done = change(&call, &form).await?;
+    let new = form.email.checked("email").ok().filter(|_| !page.frame.hides_accounts);
+    let mailed = match done {
+        "email" => new.as_ref().map(|address| address.as_str()),
+        "verification" => call.session()?.active.user.profile.email(),
+        _ => None,
+    };
+    page.after_verification_mail(&call, mailed, PATH, &format!("done={done}"), "").await.map(Raw)
+}
+
+/// Binds the form to the values that it saves together.
+fn bind(page: &mut Page, profile: &Profile) -> Result<(), Error> {
+    page.bind(&[&profile.first_name, &profile.last_name, &profile.phone_number, &profile.locale])
 }
 
 /// Applies the form. Returns the name of the message for the visitor.
@@ -144,15 +146,13 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
     }
 }
 
-async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    form: ProfileForm,
-) -> Result<Raw, Error> {
-    let t = &page.frame.t;
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let mut page = Page::of(&call, PATH).await?;
     let profile = &call.session()?.active.user.profile;
-    let done = parameter(&call.query, "done").filter(|_| !page.frame.has_errors());
+    bind(&mut page, profile)?;
+    let form: ProfileForm = page.frame.refused_form().unwrap_or_default();
+    let t = &page.frame.t;
+    let done = parameter(&call.query, "done");
     let pending = profile.pending_email(call.app.services.clock.now());
     let done = done.and_then(|done| match done.as_str() {
         "saved" => Some(t.profile_saved.clone()),
@@ -164,7 +164,6 @@ async fn render(
         "phone-verified" => Some(t.phone_verified.clone()),
         _ => None,
     });
-    let unverified = pending.or(profile.email().filter(|_| !profile.email_verified));
     let settings = page.owner.settings().await?;
     let editable = &settings.account.editable;
     let has_sms = !settings.sms.relay_url.is_empty();
@@ -173,10 +172,10 @@ async fn render(
     let template = ProfilePage {
         page: &page.frame,
         done,
-        unverified: unverified
-            .filter(|_| has_mail)
-            .map(|email| fill(&t.email_pending, "email", email))
-            .unwrap_or_default(),
+        unverified: page
+            .verification_note(profile)
+            .await?
+            .filter(|_| !page.frame.form_errors.is_pending),
         email: profile.email(),
         username: profile.username.as_deref(),
         is_verified: profile.email_verified,
@@ -189,7 +188,7 @@ async fn render(
         edits_avatar: editable.contains(&AccountField::Avatar),
         fields: &form.completed(profile),
     };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }
 
 impl ProfileForm {

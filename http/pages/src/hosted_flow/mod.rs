@@ -17,6 +17,7 @@ use janua_state::identity::applications::Application;
 use url::{Url, form_urlencoded};
 
 use super::PREFIX;
+use super::form::address::{MAX_OWN_LENGTH, with_query};
 
 /// Maximum length of the `state` that is returned to the application.
 const MAX_STATE_LENGTH: usize = 512;
@@ -35,6 +36,26 @@ pub const MAX_PENDING_LENGTH: usize = 10 * 1024;
 
 /// The value of `prompt` that demands the selection of an organization.
 const SELECT_ORGANIZATION: &str = "select_organization";
+
+/// The names of the parameters, without `organization`.
+const NAMES: [&str; 16] = [
+    "tenant",
+    "redirect_uri",
+    "application",
+    "state",
+    "code_challenge",
+    "code_challenge_method",
+    "lang",
+    "reauthenticate",
+    "prompt",
+    "application_path",
+    "chosen",
+    "provider",
+    "return_page",
+    "return_to",
+    "pending",
+    "login_hint",
+];
 
 /// Parameters of a hosted flow.
 #[derive(Debug, Clone, Default)]
@@ -62,7 +83,7 @@ pub struct HostedFlow {
     pub language: Option<String>,
     /// The identity provider that a page concerns.
     pub provider: Option<String>,
-    /// Path of the hosted page that requires a recent login. The visitor returns to it after the login.
+    /// Path and own parameters of the hosted page that requires a login. The visitor returns to it after the login.
     pub return_page: Option<String>,
     /// Address at which the flow ends without a code, in place of the account page: a path below the public URL, or a
     /// URL with its origin.
@@ -84,6 +105,15 @@ pub fn parameter(query: &str, name: &str) -> Option<String> {
     let mut values = pairs.filter(|(known, value)| known == name && !value.is_empty());
     let (_, value) = values.next()?;
     values.next().is_none().then(|| value.into_owned())
+}
+
+/// True if a parameter of a query belongs to the flow, and not to one page. The pages of an organization have their own
+/// `organization`, unless a login waits for one.
+pub(crate) fn is_flow_parameter(name: &str, query: &str) -> bool {
+    let has = |name| parameter(query, name).is_some();
+    NAMES.contains(&name)
+        || (name == "organization"
+            && (has("redirect_uri") || (has("return_to") && !has("pending"))))
 }
 
 /// Returns the part of a URL that tells a user its receiver: the host. A private scheme selects a program, so it is included.
@@ -181,9 +211,7 @@ impl HostedFlow {
         // The pages of an organization have a parameter of the same name, and a duplicate one counts as absent.
         let organization =
             self.organization.clone().filter(|_| !parameter.starts_with("organization="));
-        let address = Self { organization, ..self.clone() }.to(path);
-        let separator = if address.contains('?') { '&' } else { '?' };
-        format!("{address}{separator}{parameter}")
+        with_query(&Self { organization, ..self.clone() }.to(path), parameter)
     }
 
     /// Returns the address of a page in another language.
@@ -206,6 +234,7 @@ impl HostedFlow {
             challenge: self.challenge,
             organization: self.organization.clone(),
             return_to: self.return_to.clone(),
+            return_page: self.return_page.clone(),
             pending: self.pending.clone(),
             language: self.language.clone(),
             ..PostLoginRedirect::default()
@@ -296,7 +325,7 @@ impl HostedFlow {
         ];
         let pairs = texts.into_iter().filter_map(|(name, text)| Some((name, text?)));
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-        if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
+        with_query(path, &query)
     }
 }
 
@@ -311,10 +340,17 @@ pub(crate) fn checked_organization(text: String) -> Result<Option<String>, Error
     Ok(Some(text).filter(|text| !text.is_empty()))
 }
 
-/// True if a text can be the path of a hosted page. Such a path never leads to another site.
-fn is_page(path: &str) -> bool {
+/// True if a text can be the address of a hosted page, without the parameters of its flow. It never leads to another site.
+fn is_page(address: &str) -> bool {
+    let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let name = path.strip_prefix(PREFIX).unwrap_or_default();
-    !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || b"-/".contains(&byte))
+    // A parameter of the flow would act without the checks for a link that opens in another browser.
+    let is_own = |name: &str| !NAMES.contains(&name) && name != "token";
+    !name.is_empty()
+        && name.bytes().all(|byte| byte.is_ascii_lowercase() || b"-/".contains(&byte))
+        && query.len() <= MAX_OWN_LENGTH
+        && query.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'#')
+        && form_urlencoded::parse(query.as_bytes()).all(|(name, _)| is_own(&name))
 }
 
 /// True if a text is an absolute path, with any query and fragment, in which no browser finds a host.
@@ -335,7 +371,7 @@ fn without_origin<'a>(address: &'a str, public_url: &str) -> &'a str {
 }
 
 /// True if a text is an address on this server. Browsers read a backslash as a slash, and drop white space.
-fn is_local(address: &str) -> bool {
+pub(crate) fn is_local(address: &str) -> bool {
     let is_plain = address.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
     is_plain && address.starts_with('/') && !address.contains("//") && !address.contains("/.")
 }

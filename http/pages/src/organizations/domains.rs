@@ -12,10 +12,12 @@ use janua_state::frame::feature_set::Features;
 use janua_state::frame::pagination::PageRequest;
 use janua_state::identity::single_sign_on::Domain;
 use serde::Deserialize;
+use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::settings::{self, CONNECT, GROUPS_PATH};
 use super::{OrganizationForm, Selected, Tab};
+use crate::form_errors;
 use crate::frame::Frame;
 use crate::texts::count;
 
@@ -37,8 +39,6 @@ struct DomainsPage<'a> {
     new: &'a str,
     /// Address of the page with the default role.
     roles: String,
-    /// Address of this page.
-    address: String,
 }
 
 struct DomainRow {
@@ -48,8 +48,6 @@ struct DomainRow {
     is_excluded: bool,
     /// True if the error of the submitted form concerns this domain.
     has_error: bool,
-    /// The effects of the removal that the owner has just requested, if it needs a confirmation.
-    losses: Option<String>,
 }
 
 /// Fields of the forms on the page.
@@ -62,8 +60,6 @@ pub(super) struct DomainsForm {
     /// Action: `add`, `verify`, `remove`, or `open` and `close` to turn joining on and off.
     action: String,
     domain: String,
-    /// Not empty if the page has shown the effects of a removal.
-    force: String,
 }
 
 impl OrganizationForm for DomainsForm {
@@ -77,20 +73,28 @@ impl OrganizationForm for DomainsForm {
         Ok(Self::default())
     }
 
+    async fn stored_values(&self, _: &Selected) -> Result<Value, Error> {
+        Ok(Value::Null)
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let domains = Domains::of(&selected.page.owner);
         let context = selected.context(CONNECT);
         let domain = self.domain.as_str();
+        let frame = &selected.page.frame;
         match self.action.as_str() {
             "add" => drop(domains.add(&context, without_scheme(domain), false).await?),
-            "verify" => drop(domains.verify(&context, domain).await?),
+            "verify" => {
+                let verified = domains.verify(&context, domain).await;
+                verified.map_err(|error| form_errors::of_lookup(&frame.t, error.into()))?;
+            }
             "open" => drop(domains.set_joining(&context, domain, true).await?),
             "close" => drop(domains.set_joining(&context, domain, false).await?),
-            "remove" => match domains.remove(&context, domain, !self.force.is_empty()).await {
+            "remove" => match domains.remove(&context, domain, false).await {
                 Err(RequestError::Rejected(Rejection::OrganizationDomainInUse, details)) => {
-                    let question = Some(losses(&selected.page.frame, &details));
-                    let Raw(response) = self.show(selected, StatusCode::CONFLICT, question).await?;
-                    return Ok(response);
+                    let label = &frame.t.domains_remove_anyway;
+                    selected.page.require_confirmed(losses(frame, &details), label)?;
+                    domains.remove(&context, domain, true).await?;
                 }
                 removed => removed?,
             },
@@ -99,30 +103,7 @@ impl OrganizationForm for DomainsForm {
         selected.go_to(PATH, &format!("&done={}", self.action))
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
-        self.show(selected, status, None).await
-    }
-}
-
-/// Describes the effects of a removal that needs a confirmation.
-fn losses(frame: &Frame, details: &[Detail]) -> String {
-    let t = &frame.t;
-    let texts = details.iter().filter_map(|detail| match detail.message.parse() {
-        Ok(0) => None,
-        Ok(members) => Some(count(&t.domains_in_use, members)),
-        Err(_) => Some(t.domains_in_use_sso.clone()),
-    });
-    Vec::from_iter(texts).join(" ")
-}
-
-impl DomainsForm {
-    /// Shows the page. With `losses`, it asks whether to remove the form's domain nevertheless.
-    async fn show(
-        &self,
-        selected: &Selected,
-        status: StatusCode,
-        losses: Option<String>,
-    ) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
         if !selected.is_owner {
             return Err(Rejection::OwnerRequired.into());
         }
@@ -134,7 +115,6 @@ impl DomainsForm {
         let row = |domain: Domain| DomainRow {
             txt_name: txt_name(&domain.domain),
             is_excluded: !organization.accepts_address(Some(&format!("user@{}", domain.domain))),
-            losses: losses.clone().filter(|_| domain.domain == self.domain),
             has_error: !is_new && domain.domain == self.domain,
             domain,
         };
@@ -153,8 +133,18 @@ impl DomainsForm {
             has_feature: features.allows(Features::WITH_DOMAINS),
             new: if is_new { &self.domain } else { "" },
             roles: selected.address(GROUPS_PATH, ""),
-            address: selected.address(PATH, ""),
         };
-        page.show(status, &template)
+        page.show(StatusCode::OK, &template)
     }
+}
+
+/// Describes the effects of a removal that needs a confirmation.
+fn losses(frame: &Frame, details: &[Detail]) -> Vec<String> {
+    let t = &frame.t;
+    let texts = details.iter().filter_map(|detail| match detail.message.parse() {
+        Ok(0) => None,
+        Ok(members) => Some(count(&t.domains_in_use, members)),
+        Err(_) => Some(t.domains_in_use_sso.clone()),
+    });
+    texts.collect()
 }

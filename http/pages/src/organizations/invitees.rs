@@ -140,10 +140,11 @@ fn reason(selected: &Selected, error: Error) -> String {
     match error.code() {
         Code::InsufficientPermissions => t.not_allowed.clone(),
         Code::MemberLimitReached => t.seats_full.clone(),
-        _ => FormErrors::explain(error, frame)
-            .ok()
-            .and_then(|errors| errors.of("email").map(str::to_owned).or(errors.summary))
-            .unwrap_or_else(|| t.invite_failed.clone()),
+        code if code.status().is_server_error() => t.invite_failed.clone(),
+        _ => {
+            let errors = FormErrors::explain(&error, frame);
+            errors.of("email").map(str::to_owned).or(errors.summary).unwrap_or_default()
+        }
     }
 }
 

@@ -1,6 +1,5 @@
 //! The offer to join an organization by the domain of the visitor's address.
 
-use http::StatusCode;
 use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
@@ -8,7 +7,7 @@ use janua_identity::single_sign_on::Domains;
 use janua_state::identity::single_sign_on::JoinByDomain;
 
 use super::organization_id;
-use crate::form_errors::{self, FormErrors};
+use crate::form_errors::{above_form, explained};
 use crate::page::Page;
 use crate::texts::fill;
 
@@ -37,23 +36,16 @@ pub(crate) async fn find(page: &Page, call: &Call) -> Result<Option<Offer>, Erro
 }
 
 /// Joins the organization with the id of a form. A second click has the result of the first.
-pub(crate) async fn join(call: &Call, id: &str) -> Result<OrganizationId, Error> {
+pub(crate) async fn join(page: &Page, call: &Call, id: &str) -> Result<OrganizationId, Error> {
     let organization = organization_id(id)?;
-    match call.propose(JoinByDomain { organization }).await {
-        Err(error) if error.code() != Code::MemberAlreadyExists => Err(error),
-        _ => Ok(organization),
-    }
-}
-
-/// Adds the reason for a rejection to the page.
-pub(crate) fn add_error(page: &mut Page, error: Error) -> Result<StatusCode, Error> {
-    let text = match error.code() {
-        Code::OrganizationNotFound | Code::InsufficientPermissions => {
-            Some(page.frame.t.organization_join_refused.clone())
-        }
-        _ => form_errors::text(&error, &page.frame),
+    let Err(error) = call.propose(JoinByDomain { organization }).await else {
+        return Ok(organization);
     };
-    let Some(text) = text else { return Err(error) };
-    page.frame.form_errors = FormErrors::general(text);
-    Ok(error.code().status())
+    match error.code() {
+        Code::MemberAlreadyExists => Ok(organization),
+        Code::OrganizationNotFound | Code::InsufficientPermissions => {
+            Err(explained(error, "", &page.frame.t.organization_join_refused))
+        }
+        _ => Err(above_form(&page.frame, error)),
+    }
 }

@@ -7,17 +7,20 @@ use janua_http::error::Error;
 use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, Role};
 use janua_identity::organizations::{MemberInfo, Members, Organizations};
+use janua_identity::previews::Consequences;
 use janua_identity::role_mapping::RoleMappings;
 use janua_identity::roles::Roles;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::{Member, RoleSource};
-use janua_state::identity::roles::RoleId;
-use serde::Deserialize;
+use janua_state::identity::organizations::{Member, RemoveMember, RoleSource, SetRole, Transfer};
+use janua_state::identity::roles::{RoleId, UnassignRole};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::members::{self, Choice, WRITE, choices};
 use super::permissions::{self, RelevantPermissions, Resource};
 use super::{DELETE, OrganizationForm, Selected, Tab};
+use crate::consequences::sentences;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::person::Person;
@@ -48,18 +51,15 @@ struct MemberPage<'a> {
     permissions: Vec<Resource>,
     /// The roles that the member can have beside the main role.
     further_roles: Vec<Choice>,
-    can_transfer: bool,
-    /// Names of the credentials that end with the member.
-    credentials: Vec<String>,
+    /// The things that end with a transfer; `None` if the visitor cannot transfer the organization to this member.
+    transfer_ends: Option<Vec<String>>,
+    /// The things that end with the member's removal.
+    removal_ends: Vec<String>,
     /// True if the directory can add the member again.
     is_provisioned: bool,
     /// True if the role mapping has an entry, so that groups may decide for a former owner.
     maps_groups: bool,
     requires_sso: bool,
-    /// True if the SCIM token ends with the visitor's role of an owner.
-    transfer_ends_token: bool,
-    /// True if it ends with that of the member.
-    is_token_author: bool,
 }
 
 /// Fields of the forms on the page.
@@ -98,6 +98,15 @@ impl OrganizationForm for MemberForm {
         Ok(Self { user, ..Self::default() })
     }
 
+    async fn stored_values(&self, selected: &Selected) -> Result<Value, Error> {
+        let user = user_id(self)?;
+        let MemberInfo { member, .. } =
+            Members::of(&selected.page.owner).get(selected.organization.id, user).await?;
+        let roles = Vec::from_iter(member.roles().map(|role| role.name()));
+        let permissions = permissions::text(member.permissions.iter());
+        Ok(json!([roles, permissions, Ends::of(selected, user).await?]))
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let tenant = &selected.page.owner;
         let user = user_id(self)?;
@@ -110,12 +119,16 @@ impl OrganizationForm for MemberForm {
                 // Role and permissions have separate forms. One form would send the present permissions with a lower
                 // role, and the member would keep them.
                 let role = self.has_role().then(role).transpose()?;
+                let change = SetRole { user, role, permissions: Some(permissions.clone()) };
+                selected.require_accepted(WRITE, change, Some(user)).await?;
                 Members::of(tenant).set_role(&members, user, role, Some(permissions)).await?;
             }
             "assign" => {
                 Roles::of(tenant).assign(&roles, role()?, user).await?;
             }
             "unassign" => {
+                let change = UnassignRole { role: role()?, user };
+                selected.require_accepted(WRITE_ROLES, change, Some(user)).await?;
                 Roles::of(tenant).unassign(&roles, role()?, user).await?;
             }
             "transfer" => {
@@ -131,17 +144,16 @@ impl OrganizationForm for MemberForm {
         selected.go_to(PATH, &format!("&user={user}&done={}", self.action))
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
         let page = &selected.page;
         let id = selected.organization.id;
         let frame = &page.frame;
         let MemberInfo { member, user, .. } =
             Members::of(&page.owner).get(id, user_id(self)?).await?;
         let roles = Roles::of(&page.owner).list(id).await?;
-        let credentials = Members::of(&page.owner).credentials(&member).await?;
+        let ends = Ends::of(selected, member.user).await?;
         let is_provisioned = Members::of(&page.owner).is_provisioned(&member).await?;
         let mapping = RoleMappings::of(&page.owner).get(id).await?;
-        let token_author = Members::of(&page.owner).directory_status(id).await?.token_author;
         let is_manual = member.role_source == RoleSource::Manual;
         let is_further = |role: &Choice| role.id != member.role && !role.id.is_system();
         let further = choices(&roles, &frame.t).into_iter().filter(is_further);
@@ -170,8 +182,6 @@ impl OrganizationForm for MemberForm {
             organization: id.to_string(),
             done: done.map(|text| fill(text, "name", person.title())),
             user: member.user.to_string(),
-            transfer_ends_token: token_author == Some(selected.call.session()?.user()),
-            is_token_author: token_author == Some(member.user),
             person,
             role: if is_rejected && self.has_role() {
                 self.role.as_sent().to_owned()
@@ -181,15 +191,43 @@ impl OrganizationForm for MemberForm {
             permissions,
             member,
             further_roles,
-            credentials,
+            removal_ends: ends.removal,
             is_provisioned,
             maps_groups: !mapping.groups.is_empty(),
             requires_sso: selected.organization.settings.sso_required,
-            can_transfer: selected.is_owner,
+            transfer_ends: ends.transfer,
             roles_from_groups: (!is_manual).then_some(titles),
             roles,
         };
-        page.show(status, &template)
+        page.show(StatusCode::OK, &template)
+    }
+}
+
+/// The sentences about the things that end with the two actions which the page confirms.
+#[derive(Serialize)]
+struct Ends {
+    transfer: Option<Vec<String>>,
+    removal: Vec<String>,
+}
+
+impl Ends {
+    /// Runs both previews. The form itself reports why an action is refused.
+    async fn of(selected: &Selected, user: UserId) -> Result<Self, Error> {
+        let visitor = selected.call.session()?.user();
+        let describe = |preview: Result<Consequences, Error>| match preview {
+            Ok(found) => Ok(sentences(&selected.page.frame.t, &found, Some(visitor))),
+            Err(error) if error.code().status().is_server_error() => Err(error),
+            Err(_) => Ok(Vec::new()),
+        };
+        let transfer = if selected.is_owner && user != visitor {
+            Some(describe(selected.preview(DELETE, Transfer { user }).await)?)
+        } else {
+            None
+        };
+        Ok(Self {
+            transfer,
+            removal: describe(selected.preview(WRITE, RemoveMember { user }).await)?,
+        })
     }
 }
 

@@ -15,12 +15,15 @@ use janua_state::identity::organizations::{
 };
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
+use serde_json::Value;
 use url::{Url, form_urlencoded};
 use utoipa::ToSchema;
 
 use super::invitees::{self, Batch, MAX_ADDRESSES, Report};
 use super::{OrganizationForm, Selected, Tab, member};
 use crate::arrival::with_organization;
+use crate::form::refusal::Refusal;
+use crate::form_errors::FormErrors;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::invitation::role_title;
@@ -145,6 +148,10 @@ impl OrganizationForm for MembersForm {
         Ok(Self::default())
     }
 
+    async fn stored_values(&self, _: &Selected) -> Result<Value, Error> {
+        Ok(Value::Null)
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let tenant = &selected.page.owner;
         let id = selected.organization.id;
@@ -163,9 +170,12 @@ impl OrganizationForm for MembersForm {
         selected.go_to(PATH, &format!("&done=sent&sent={}", sent.id))
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
         let invited = sent_invitations(selected).await?;
-        self.show(selected, status, Report { invited, failed: Vec::new() }).await
+        // The refusal of several addresses has no summary, and names the addresses in place of fields.
+        let errors = &selected.page.frame.form_errors;
+        let failed = if errors.summary.is_none() { errors.fields.clone() } else { Vec::new() };
+        self.show(selected, Report { invited, failed }).await
     }
 }
 
@@ -175,7 +185,7 @@ impl MembersForm {
         self.invitation.parse().map_err(invalid)
     }
 
-    /// Invites the addresses of the form. If one of several fails, the response is the page with all results.
+    /// Invites the addresses of the form. The page then shows the result for each.
     async fn invite(&self, selected: &Selected) -> Result<Response, Error> {
         let addresses = invitees::parse(&self.email, &selected.page.frame.t)?;
         let message: String = self.message.trim().chars().take(1000).collect();
@@ -192,21 +202,23 @@ impl MembersForm {
             return selected.go_to(PATH, &format!("&done=sent&sent={id}"));
         }
         let outcome = batch.invite_all(selected, addresses).await;
+        let ids = Vec::from_iter(outcome.invited.iter().map(ToString::to_string));
+        let results = format!("&done=sent&sent={}", ids.join(","));
         if outcome.failed.is_empty() {
-            let ids: Vec<_> = outcome.invited.iter().map(ToString::to_string).collect();
-            return selected.go_to(PATH, &format!("&done=sent&sent={}", ids.join(",")));
+            return selected.go_to(PATH, &results);
         }
-        let invited = await_mails(selected, &outcome.invited).await?;
-        let report = Report { invited, failed: outcome.failed };
-        self.show(selected, outcome.status, report).await.map(|Raw(response)| response)
+        let input = form_urlencoded::Serializer::new(String::new())
+            .append_pair("formToken", &self.form_token)
+            .append_pair("action", &self.action)
+            .append_pair("role", self.role.as_sent())
+            .append_pair("message", &self.message)
+            .finish();
+        let errors = FormErrors { fields: outcome.failed, ..FormErrors::default() };
+        let refusal = Refusal::new(outcome.status, errors).with_form(PATH, input.as_bytes());
+        refusal.redirect(&selected.call.app, &selected.address(PATH, &results))
     }
 
-    async fn show(
-        &self,
-        selected: &Selected,
-        status: StatusCode,
-        report: Report,
-    ) -> Result<Raw, Error> {
+    async fn show(&self, selected: &Selected, report: Report) -> Result<Raw, Error> {
         let page = &selected.page;
         let id = selected.organization.id;
         let frame = &page.frame;
@@ -294,7 +306,7 @@ impl MembersForm {
             invites: selected.allows(WRITE_INVITATIONS),
             fields: self,
         };
-        page.show(status, &template)
+        page.show(StatusCode::OK, &template)
     }
 }
 

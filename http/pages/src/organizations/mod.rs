@@ -17,7 +17,7 @@ use askama::Template;
 use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
-use janua_base::ids::OrganizationId;
+use janua_base::ids::{OrganizationId, UserId};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -26,22 +26,25 @@ use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{FieldValue, RequiredName};
 use janua_identity::email_verification::EmailVerification;
 use janua_identity::organizations::{OrganizationFilter, OrganizationInfo, Organizations};
+use janua_identity::previews::{Consequences, Previews};
 use janua_identity::roles::Roles;
-use janua_state::frame::command::Rejection;
+use janua_state::frame::command::{Command, Rejection};
 use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
-use janua_state::identity::organizations::{Changes, Organization};
+use janua_state::identity::organizations::{Changes, Leave, Organization};
 use janua_state::identity::roles::{RoleId, SystemRole};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use utoipa::ToSchema;
 
 use self::permissions::FormWithPermissions;
-use super::form_errors::FormErrors;
+use super::form::refusal::Refusal;
+use super::form_errors::{FormErrors, explained};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::invitation::role_title;
-use super::page::{Page, see_other};
+use super::page::Page;
 use super::texts::count;
 
 /// Path of the list.
@@ -64,7 +67,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// The endpoints of a page of one organization.
-fn endpoints_of<F: OrganizationForm + DeserializeOwned + ToSchema + 'static>() -> [Endpoint; 2] {
+fn endpoints_of<F: OrganizationForm + ToSchema + 'static>() -> [Endpoint; 2] {
     [
         get(F::PATH, Access::Session, Limit::Api, show_page::<F>).allows_restricted_session(),
         post(F::PATH, Access::Session, Limit::Api, submit_form::<F>).allows_restricted_session(),
@@ -121,22 +124,12 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         "deleted" => t.organization_deleted.as_str(),
         _ => t.organization_selected.as_str(),
     });
-    render(&page, &call, StatusCode::OK, done, "").await
+    render(&page, &call, done).await
 }
 
 async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    match change(&mut page, &call, &form).await {
-        Err(error) if matches!(&*form.action, "create" | "leave" | "verify") => {
-            let status = add_error(&mut page, error)?;
-            render(&page, &call, status, None, &form.name).await
-        }
-        Err(error) if form.action == "join" => {
-            let status = joining::add_error(&mut page, error)?;
-            render(&page, &call, status, None, "").await
-        }
-        changed => changed.map(Raw),
-    }
+    change(&mut page, &call, &form).await.map(Raw)
 }
 
 async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Result<Response, Error> {
@@ -144,12 +137,12 @@ async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Resul
     let context = call.context();
     let organizations = Organizations::of(&caller.tenant);
     if form.action == "create" {
-        let id = create(call, &form.name).await?;
+        let id = create(page, call, &form.name).await?;
         page.choose(id);
         return page.go_to_with(members::PATH, &format!("organization={id}&done=created"));
     }
     if form.action == "join" {
-        let id = joining::join(call, &form.organization).await?;
+        let id = joining::join(page, call, &form.organization).await?;
         page.choose(id);
         return page.go_to_with(PATH, "done=joined");
     }
@@ -157,9 +150,15 @@ async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Resul
     if form.action == "verify" {
         let redirect = page.post_login_redirect();
         EmailVerification::of(&page.owner).send(&context, caller, &redirect).await?;
-        return page.go_to_with(members::PATH, &format!("organization={organization}&done=mailed"));
+        let email = caller.active.user.profile.email();
+        let unsent = format!("organization={organization}");
+        let sent = format!("{unsent}&done=mailed");
+        return page.after_verification_mail(call, email, members::PATH, &sent, &unsent).await;
     }
     if form.action == "leave" {
+        let previews = Previews::of(&page.owner);
+        let found = previews.run(&context.by(caller), Leave { organization }).await?;
+        page.require_accepted(&found, None)?;
         organizations.leave(&context, caller, organization).await?;
         return page.go_to_with(PATH, "done=left");
     }
@@ -169,20 +168,15 @@ async fn change(page: &mut Page, call: &Call, form: &OrganizationsForm) -> Resul
 }
 
 /// Creates an organization of the visitor, with the name from a form.
-pub(crate) async fn create(call: &Call, name: &str) -> Result<OrganizationId, Error> {
+pub(crate) async fn create(page: &Page, call: &Call, name: &str) -> Result<OrganizationId, Error> {
     let name = RequiredName::new(name.trim()).checked("name")?;
     let new = Changes { name: Some(name), ..Changes::default() };
     let organizations = Organizations::of(&call.session()?.tenant);
-    Ok(organizations.create(&call.context(), new, None).await?.organization.id)
+    let created = organizations.create(&call.context(), new, None).await;
+    Ok(created.map_err(|error| explain(page, error.into()))?.organization.id)
 }
 
-async fn render(
-    page: &Page,
-    call: &Call,
-    status: StatusCode,
-    done: Option<&str>,
-    new: &str,
-) -> Result<Raw, Error> {
+async fn render(page: &Page, call: &Call, done: Option<&str>) -> Result<Raw, Error> {
     let caller = call.session()?;
     let t = &page.frame.t;
     let found = memberships(call).await?;
@@ -205,9 +199,10 @@ async fn render(
     }
     let creates = Organizations::of(&page.owner).allows_creation(caller).await?;
     let offer = joining::find(page, call).await?;
+    let new = page.frame.refused_value("name").unwrap_or_default();
     let template =
         OrganizationsPage { page: &page.frame, done, organizations, offer, creates, new };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }
 
 /// True if the visitor belongs to an organization, or can create or join one.
@@ -234,20 +229,17 @@ pub fn organization_id(text: &str) -> Result<OrganizationId, Error> {
     text.parse().map_err(|_| Code::OrganizationNotFound.into())
 }
 
-/// Adds an error to the page. A missing permission, verification or seat is shown above the form.
-pub fn add_error(page: &mut Page, error: Error) -> Result<StatusCode, Error> {
-    let text = match error.code() {
-        Code::InsufficientPermissions => page.frame.t.not_allowed.clone(),
-        Code::EmailNotVerified => page.frame.t.owner_unverified_refusal.clone(),
-        Code::MemberLimitReached => page.frame.t.seats_refusal.clone(),
-        _ => return page.add_error(error),
-    };
-    page.frame.form_errors = FormErrors::general(text);
-    Ok(error.code().status())
+/// Gives a missing verification or seat the text for the members of an organization.
+pub fn explain(page: &Page, error: Error) -> Error {
+    match error.code() {
+        Code::EmailNotVerified => explained(error, "", &page.frame.t.owner_unverified_refusal),
+        Code::MemberLimitReached => explained(error, "", &page.frame.t.seats_refusal),
+        _ => error,
+    }
 }
 
 /// Form on a page of one organization.
-pub trait OrganizationForm: Sized + Send + Sync {
+pub trait OrganizationForm: DeserializeOwned + Send + Sync {
     /// Path of the page.
     const PATH: &'static str;
 
@@ -260,15 +252,18 @@ pub trait OrganizationForm: Sized + Send + Sync {
     /// Returns the form with its first values.
     fn initial(selected: &Selected) -> impl Future<Output = Result<Self, Error>> + Send;
 
-    /// Makes the change that the visitor has submitted, and returns the next page.
-    fn apply(&self, selected: &Selected) -> impl Future<Output = Result<Response, Error>> + Send;
-
-    /// Renders the page with the values and the errors of the form.
-    fn render(
+    /// Returns the stored values that the forms of the page can overwrite. If they change, an older page acts no more.
+    /// A page whose forms only add and remove things has none.
+    fn stored_values(
         &self,
         selected: &Selected,
-        status: StatusCode,
-    ) -> impl Future<Output = Result<Raw, Error>> + Send;
+    ) -> impl Future<Output = Result<Value, Error>> + Send;
+
+    /// Makes the change that the visitor has submitted, and redirects to the next page.
+    fn apply(&self, selected: &Selected) -> impl Future<Output = Result<Response, Error>> + Send;
+
+    /// Renders the page with the values of the form: its first ones, or those that were refused.
+    fn render(&self, selected: &Selected) -> impl Future<Output = Result<Raw, Error>> + Send;
 }
 
 /// Shows a page of one organization. A visitor who has to select one first sees the list.
@@ -278,12 +273,30 @@ pub async fn show_page<F: OrganizationForm>(call: Call, _: Empty) -> Result<Raw,
     let Some(found) = find(&call, named.as_deref()).await? else {
         return page.go_to(PATH).map(Raw);
     };
-    let selected = Selected::new(call, page, found);
+    let mut selected = Selected::new(call, page, found);
     if !selected.shows::<F>() {
         return selected.go_to(members::PATH, "").map(Raw);
     }
-    let form = F::initial(&selected).await?;
-    form.render(&selected, StatusCode::OK).await
+    if named.is_none() {
+        // The user may select another organization before a form or a login returns to this page.
+        let own = &mut selected.page.frame.own_parameters;
+        let organization = format!("organization={}", selected.organization.id);
+        *own = if own.is_empty() { organization } else { format!("{organization}&{own}") };
+    }
+    let shown = async {
+        let initial = F::initial(&selected).await?;
+        bind(&mut selected, &initial).await?;
+        selected.page.frame.refused_form().unwrap_or(initial).render(&selected).await
+    };
+    match shown.await {
+        // The link of a row is older than the removal of its member or role.
+        Err(error) if error.code() == Code::ResourceNotFound && F::PATH != members::PATH => {
+            let gone = FormErrors::explain(&error, &selected.page.frame);
+            let list = selected.address(members::PATH, "");
+            Refusal::of_error(&error, gone).redirect(&selected.call.app, &list).map(Raw)
+        }
+        shown => shown,
+    }
 }
 
 /// Applies a form of one organization.
@@ -297,15 +310,15 @@ pub async fn submit_form<F: OrganizationForm>(
     let found = found.ok_or_else(|| Error::from(Code::OrganizationNotFound))?;
     let mut selected = Selected::new(call, page, found);
     if !selected.shows::<F>() {
-        return selected.go_to(members::PATH, "").map(Raw);
+        return Err(Rejection::InsufficientPermissions.into());
     }
-    match form.apply(&selected).await {
-        Ok(response) => Ok(Raw(response)),
-        Err(error) => {
-            let status = add_error(&mut selected.page, error)?;
-            form.render(&selected, status).await
-        }
-    }
+    bind(&mut selected, &form).await?;
+    form.apply(&selected).await.map(Raw).map_err(|error| explain(&selected.page, error))
+}
+
+async fn bind(selected: &mut Selected, form: &impl OrganizationForm) -> Result<(), Error> {
+    let values = form.stored_values(selected).await?;
+    if values.is_null() { Ok(()) } else { selected.page.bind(&values) }
 }
 
 /// Finds the organization that a request names, else the selected one. `None` if the user has to select one first.
@@ -382,7 +395,26 @@ impl Selected {
 
     /// Redirects to a page of the organization with further parameters.
     pub fn go_to(&self, path: &str, parameters: &str) -> Result<Response, Error> {
-        see_other(&self.address(path, parameters))
+        self.page.go_to_with(path, &format!("organization={}{parameters}", self.organization.id))
+    }
+
+    /// Returns the things that would end with a command of the visitor.
+    pub async fn preview<C: Command + Send + 'static>(
+        &self,
+        permission: &Permission,
+        command: C,
+    ) -> Result<Consequences, Error> {
+        Ok(Previews::of(&self.page.owner).run(&self.context(permission), command).await?)
+    }
+
+    /// Lets a command proceed if nothing ends with it but rights of the member `subject`, or if the visitor has confirmed.
+    pub async fn require_accepted<C: Command + Send + 'static>(
+        &self,
+        permission: &Permission,
+        command: C,
+        subject: Option<UserId>,
+    ) -> Result<(), Error> {
+        self.page.require_accepted(&self.preview(permission, command).await?, subject)
     }
 
     /// Returns the name of the change that the page follows.

@@ -7,8 +7,9 @@ use janua_http::response::output::{Raw, Response};
 use janua_http::types::fields::{self, FieldValue, RequiredName};
 use janua_identity::roles::{NewRole, RoleChanges, RoleInfo, Roles};
 use janua_state::frame::permission::Permission;
-use janua_state::identity::roles::RoleId;
+use janua_state::identity::roles::{DeleteRole, RoleId, UpdateRole};
 use serde::Deserialize;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::members::description;
@@ -94,13 +95,25 @@ impl OrganizationForm for RoleForm {
         }
     }
 
+    async fn stored_values(&self, selected: &Selected) -> Result<Value, Error> {
+        if self.role.is_empty() || !selected.allows(READ) {
+            return Ok(Value::Null);
+        }
+        let id = fields::Role::new(&self.role).checked("role")?;
+        let stored =
+            Self::of(Roles::of(&selected.page.owner).get(selected.organization.id, id).await?);
+        Ok(json!([stored.name, stored.description, stored.permissions]))
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let tenant = &selected.page.owner;
         let context = selected.context(WRITE);
         if self.action == "delete" {
-            Roles::of(tenant)
-                .delete(&context, fields::Role::new(&self.role).checked("role")?)
-                .await?;
+            let id = fields::Role::new(&self.role).checked("role")?;
+            if let RoleId::Custom(id) = id {
+                selected.require_accepted(WRITE, DeleteRole { id }, None).await?;
+            }
+            Roles::of(tenant).delete(&context, id).await?;
             return selected.go_to(PATH, "&done=deleted");
         }
         let name = RequiredName::new(self.name.trim()).checked("name")?;
@@ -116,6 +129,11 @@ impl OrganizationForm for RoleForm {
             )
         } else {
             let id = fields::Role::new(&self.role).checked("role")?;
+            if let RoleId::Custom(id) = id {
+                let permissions = Some(permissions.clone());
+                let change = UpdateRole { id, name: None, description: None, permissions };
+                selected.require_accepted(WRITE, change, None).await?;
+            }
             let changes = RoleChanges {
                 name: Some(name),
                 description: Some(description),
@@ -129,7 +147,11 @@ impl OrganizationForm for RoleForm {
         selected.go_to(PATH, &format!("&done={done}&changed={}", role.id))
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
+        // The form that deletes the role has none of its values.
+        let stored =
+            if self.action == "delete" { Some(Self::initial(selected).await?) } else { None };
+        let fields = stored.as_ref().unwrap_or(self);
         let page = &selected.page;
         let t = &selected.page.frame.t;
         let id = selected.organization.id;
@@ -145,7 +167,7 @@ impl OrganizationForm for RoleForm {
             _ => None,
         };
         let relevant = RelevantPermissions::of(&selected.call, page, id).await?;
-        let mut permissions = relevant.checkboxes(&selected.permissions, &self.permissions);
+        let mut permissions = relevant.checkboxes(&selected.permissions, &fields.permissions);
         let rare_permissions = permissions::take_rare(&mut permissions, page);
         let row = |mut role: RoleInfo| {
             let is_custom = matches!(role.id, RoleId::Custom(_));
@@ -176,9 +198,9 @@ impl OrganizationForm for RoleForm {
             changes_roles,
             permissions,
             rare_permissions,
-            fields: self,
+            fields,
         };
-        page.show(status, &template)
+        page.show(StatusCode::OK, &template)
     }
 }
 

@@ -16,12 +16,15 @@ use janua_state::frame::pagination::PageRequest;
 use janua_state::frame::permission::Permission;
 use janua_state::identity::organizations::{Changes, DirectoryStatus, Settings, SettingsChanges};
 use serde::Deserialize;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::{DELETE, OrganizationForm, Selected, Tab};
 use crate::connection::ConnectionRow;
+use crate::form::kept::{KeptSecrets, SHOWN_FOR};
 use crate::form_errors::TRANSLATED;
 use crate::frame::Frame;
+use crate::hosted_flow::parameter;
 use crate::texts::fill;
 
 /// Path of the page.
@@ -60,7 +63,7 @@ struct OrganizationSettings<'a> {
     /// Address of the page with the domains, if the organization has any or may add one.
     domains: Option<String>,
     deletes: bool,
-    /// URL of a new setup link, which the page shows once.
+    /// URL of a new setup link, while the browser keeps it.
     setup_link: Option<Secret>,
     fields: &'a SettingsForm,
     /// The stored settings, for the disabled fields.
@@ -106,17 +109,20 @@ impl OrganizationForm for SettingsForm {
         Ok(Self::of(selected))
     }
 
+    async fn stored_values(&self, selected: &Selected) -> Result<Value, Error> {
+        let form = Self::of(selected);
+        let texts = [form.name, form.allowed_domains, form.allowed_ip_ranges, form.session_timeout];
+        Ok(json!([texts, [form.mfa_required, form.forbids_impersonation, form.sso_required]]))
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         match self.action.as_str() {
             "connect" => {
                 let create = selected.call.app.setup_links.ok_or_else(Error::not_found)?;
                 let url = create(&selected.page.owner, selected.context(CONNECT)).await?;
-                let present = Self::of(selected);
-                let template = OrganizationSettings {
-                    setup_link: Some(url),
-                    ..OrganizationSettings::of(selected, &present).await?
-                };
-                selected.page.show(StatusCode::OK, &template).map(|Raw(response)| response)
+                let kept = KeptSecrets::of(&selected.call);
+                let kept = kept.with(&kept_name(selected)?, url.expose(), SHOWN_FOR);
+                kept.send(selected.go_to(PATH, "&link=1")?).map(|Raw(response)| response)
             }
             action @ ("upload" | "remove-picture") => {
                 let image =
@@ -138,7 +144,7 @@ impl OrganizationForm for SettingsForm {
         }
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
         let present = Self::of(selected);
         // The other forms on the page do not contain the settings.
         let fields = if matches!(&*self.action, "connect" | "delete" | "upload" | "remove-picture")
@@ -147,8 +153,16 @@ impl OrganizationForm for SettingsForm {
         } else {
             self
         };
-        selected.page.show(status, &OrganizationSettings::of(selected, fields).await?)
+        selected.page.show(StatusCode::OK, &OrganizationSettings::of(selected, fields).await?)
     }
+}
+
+fn kept_name(selected: &Selected) -> Result<String, Error> {
+    Ok(format!(
+        "setup link of {} for {}",
+        selected.organization.id,
+        selected.call.session()?.user()
+    ))
 }
 
 async fn save(selected: &Selected, form: &SettingsForm) -> Result<(), Error> {
@@ -245,7 +259,9 @@ impl<'a> OrganizationSettings<'a> {
             groups: selected.address(GROUPS_PATH, ""),
             domains: shows_domains.then(|| selected.address(super::domains::PATH, "")),
             deletes: selected.allows(DELETE),
-            setup_link: None,
+            setup_link: KeptSecrets::of(&selected.call)
+                .get(&kept_name(selected)?)
+                .filter(|_| parameter(&selected.call.query, "link").is_some()),
             fields,
             present: SettingsForm::of(selected),
         })

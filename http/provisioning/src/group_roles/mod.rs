@@ -6,11 +6,12 @@ pub(crate) mod owner_page;
 use janua_actors::request::context::Context;
 use janua_base::ids::OrganizationId;
 use janua_http::error::{Detail, Error};
-use janua_identity::role_mapping::{FirstEntryWarning, RoleMappings};
+use janua_identity::previews::Previews;
+use janua_identity::role_mapping::RoleMappings;
 use janua_identity::roles::Roles;
 use janua_pages::organizations::members::{Choice, choices};
 use janua_pages::page::Page;
-use janua_pages::texts::{SetupTexts, fill};
+use janua_pages::texts::{SetupTexts, Texts, fill};
 use janua_pages::time::Time;
 use janua_provisioning_actors::directory_overview::DirectoryOverview;
 use janua_state::identity::role_mapping::{RoleMapping, SetRoleMapping};
@@ -34,18 +35,27 @@ impl MappingChange<'_> {
     /// Changes the mapping of the organization of the request.
     pub(crate) async fn apply(self, page: &Page, context: &Context) -> Result<(), Error> {
         let mappings = RoleMappings::of(&page.owner);
-        match self.action {
+        let mut groups = mappings.get(context.organization()?).await?.groups;
+        let change = match self.action {
             MAP => {
-                let role = find_role(page, context, self.role).await?;
-                mappings.set_group(context, self.new_group()?, Some(role)).await?;
+                groups.insert(self.new_group()?.into(), find_role(page, context, self.role).await?);
+                SetRoleMapping { default_role: None, groups: Some(groups) }
             }
-            UNMAP => mappings.set_group(context, self.group, None).await?,
+            UNMAP => {
+                groups.remove(self.group);
+                SetRoleMapping { default_role: None, groups: Some(groups) }
+            }
             SET_DEFAULT => {
                 let default_role = Some(find_role(page, context, self.default_role).await?);
-                mappings.set(context, SetRoleMapping { default_role, groups: None }).await?;
+                SetRoleMapping { default_role, groups: None }
             }
             _ => return Err(Error::not_found()),
-        }
+        };
+        page.require_accepted(
+            &Previews::of(&page.owner).run(context, change.clone()).await?,
+            None,
+        )?;
+        mappings.set(context, change).await?;
         Ok(())
     }
 
@@ -86,11 +96,9 @@ async fn find_role(page: &Page, context: &Context, value: &str) -> Result<RoleId
 
 /// The roles, the role mapping and the directory of an organization.
 pub(crate) struct Groups<'a> {
-    t: &'a SetupTexts,
+    t: &'a Texts,
     pub(crate) roles: Vec<Choice>,
     pub(crate) mapping: RoleMapping,
-    /// `None` if the mapping has an entry.
-    pub(crate) warning: Option<FirstEntryWarning>,
     /// `None` if the page does not offer the directory.
     pub(crate) directory: Option<DirectoryOverview>,
 }
@@ -116,14 +124,15 @@ impl<'a> Groups<'a> {
         };
         let roles = mappable_roles(page, organization).await?;
         let mapping = RoleMappings::of(&page.owner).get(organization).await?;
-        let warning = RoleMappings::of(&page.owner).first_entry_warning(organization).await?;
-        Ok(Self { t: &page.frame.t.setup, roles, mapping, warning, directory })
+        Ok(Self { t: &page.frame.t, roles, mapping, directory })
     }
 
     /// Returns the display name of a role.
     pub(crate) fn title(&self, id: &RoleId) -> &str {
         let role = self.roles.iter().find(|role| role.id == *id);
-        role.map_or(&self.t.roles_deleted, |role| &role.title)
+        let other =
+            if *id == RoleId::OWNER { &self.t.role_owner } else { &self.t.setup.roles_deleted };
+        role.map_or(other, |role| &role.title)
     }
 
     /// Returns the display names of several roles.
@@ -145,7 +154,8 @@ impl<'a> Groups<'a> {
     pub(crate) fn unlisted(&self) -> Option<String> {
         let DirectoryOverview { state, groups, .. } = self.directory.as_ref()?;
         let number = (state.groups as usize).saturating_sub(groups.len());
-        (number > 0).then(|| fill(&self.t.directory_groups_more, "number", &number.to_string()))
+        (number > 0)
+            .then(|| fill(&self.t.setup.directory_groups_more, "number", &number.to_string()))
     }
 }
 

@@ -1,4 +1,5 @@
-//! Hosted page on which an owner sees the directory of the organization, and maps groups to roles.
+//! Hosted page on which an owner sees the directory of the organization, maps groups to roles, and revokes the
+//! credentials of its IT staff.
 
 use askama::Template;
 use http::StatusCode;
@@ -12,12 +13,21 @@ use janua_pages::frame::Frame;
 use janua_pages::organizations::settings::{self, CONNECT, GROUPS_PATH};
 use janua_pages::organizations::{OrganizationForm, Selected, Tab, show_page, submit_form};
 use janua_pages::texts::SetupTexts;
+use janua_pages::time::Time;
+use janua_provisioning_actors::scim::ScimTokens;
+use janua_provisioning_actors::setup_links::SetupLinks;
+use janua_provisioning_state::scim::RevokeToken;
+use janua_provisioning_state::setup_links::RevokeSetupLinks;
 use janua_state::frame::command::Rejection;
 use janua_state::frame::feature_set::{Feature, Features};
 use serde::Deserialize;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::{Groups, MappingChange, MappingForm, confirmation};
+
+const REVOKE_LINKS: &str = "revoke-links";
+const REVOKE_TOKEN: &str = "revoke-token";
 
 /// The endpoints of the page.
 pub(crate) fn capability() -> Capability {
@@ -43,6 +53,10 @@ struct GroupsPage<'a> {
     done: Option<&'a str>,
     groups: Groups<'a>,
     mapping_form: MappingForm<'a>,
+    /// The author and the expiry of each setup link that works.
+    links: Vec<(String, Time)>,
+    /// Time at which the SCIM token was issued, if there is one.
+    token_issued: Option<Time>,
 }
 
 /// Fields of the forms on the page.
@@ -52,7 +66,7 @@ struct GroupsForm {
     form_token: String,
     /// Id of the organization.
     organization: String,
-    /// Action: `map-group`, `unmap-group` or `set-default-role`.
+    /// Action: `map-group`, `unmap-group`, `set-default-role`, `revoke-links` or `revoke-token`.
     action: String,
     /// Name or id of the group.
     group: String,
@@ -82,31 +96,55 @@ impl OrganizationForm for GroupsForm {
         Ok(Self::default())
     }
 
+    async fn stored_values(&self, selected: &Selected) -> Result<Value, Error> {
+        // The button for the token must not revoke one that the IT staff has issued since.
+        let (_, issued) =
+            ScimTokens::of(&selected.page.owner).directory_state(selected.organization.id).await?;
+        Ok(json!(issued))
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         require_owner(selected)?;
-        self.change().apply(&selected.page, &selected.context(CONNECT)).await?;
+        let tenant = &selected.page.owner;
+        let context = selected.context(CONNECT);
+        match self.action.as_str() {
+            REVOKE_LINKS => tenant.propose(&context, RevokeSetupLinks).await?,
+            REVOKE_TOKEN => tenant.propose(&context, RevokeToken).await?,
+            _ => self.change().apply(&selected.page, &context).await?,
+        }
         selected.go_to(GROUPS_PATH, &format!("&done={}", self.action))
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
         require_owner(selected)?;
         let Selected { page, organization, .. } = selected;
         let features = Organizations::of(&page.owner).features(&selected.context(CONNECT)).await?;
         features.require(Features::WITH_DOMAINS)?;
         let t = &page.frame.t.setup;
+        let links = SetupLinks::of(&page.owner).list(organization.id).await?.into_iter();
+        let links = links.map(|(link, author)| {
+            (author.unwrap_or_else(|| page.frame.branding.brand.clone()), Time(link.expires))
+        });
+        let (_, issued) = ScimTokens::of(&page.owner).directory_state(organization.id).await?;
         let template = GroupsPage {
+            links: links.collect(),
+            token_issued: issued.map(Time),
             page: &page.frame,
             t,
             tabs: selected.tabs(settings::PATH),
             name: &organization.name,
-            done: selected.done().and_then(|action| confirmation(&action, t)),
+            done: selected.done().and_then(|action| match action.as_str() {
+                REVOKE_LINKS => Some(t.links_revoked.as_str()),
+                REVOKE_TOKEN => Some(t.token_revoked.as_str()),
+                action => confirmation(action, t),
+            }),
             groups: Groups::of(page, organization.id, features.allows(Feature::Scim)).await?,
             mapping_form: MappingForm {
                 origin: ("organization", organization.id.to_string()),
                 submitted: self.change(),
             },
         };
-        page.show(status, &template)
+        page.show(StatusCode::OK, &template)
     }
 }
 

@@ -1,18 +1,19 @@
 //! Hosted page that sets up the single sign-on of an organization. A setup link opens it for a customer's administrator,
 //! who needs no account.
 //!
-//! Every form contains the token of the link. A cookie repeats it for redirects, and for the script that updates the list
-//! of requests.
+//! Every form contains the token of the link. For redirects, and for the script that updates the list of requests, the
+//! browser keeps the token, and the address names it. Two links thus work side by side.
 
 mod rows;
 mod steps;
 mod update;
 
+use std::time::Duration;
+
 use askama::Template;
 use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
-use janua_base::ids::TenantId;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -25,11 +26,12 @@ use janua_identity::single_sign_on::{
 };
 use janua_identity::upstream::SETUP_PAGE;
 use janua_pages::connection::ConnectionRow;
-use janua_pages::cookies::Cookie;
+use janua_pages::form::kept::{KeptSecrets, SHOWN_FOR};
+use janua_pages::form::mark;
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::notice::Notice;
-use janua_pages::page::Page;
+use janua_pages::page::{Page, see_other};
 use janua_pages::texts::{SetupTexts, fill};
 use janua_pages::upstream::redirect_to_provider;
 use janua_pages::{PageProtocol, form_errors};
@@ -45,8 +47,8 @@ use self::rows::{DomainRow, MappingRow, RequestRow, TestRow};
 use self::steps::{Progress, Step};
 use crate::group_roles::{self, Groups, MAP, MappingChange, MappingForm, SET_DEFAULT, UNMAP};
 
-/// Lifetime of the cookie with the token, in seconds.
-const COOKIE_TTL: u64 = 3600;
+/// Time for which the browser keeps the token, as long as its forms are valid.
+const KEPT_FOR: Duration = Duration::from_hours(12);
 
 /// The endpoints of the page.
 pub fn capability() -> Capability {
@@ -98,6 +100,8 @@ struct SetupPage<'a> {
     tests: Vec<TestRow>,
     mapping: Vec<MappingRow<'a>>,
     scim: Option<ScimAccess>,
+    /// True if a new token would replace one.
+    has_scim_token: bool,
     requests: Vec<RequestRow>,
     groups: Groups<'a>,
     mapping_form: MappingForm<'a>,
@@ -111,14 +115,7 @@ struct View {
     scim: Option<ScimAccess>,
 }
 
-impl View {
-    /// Shows the step of a submitted form.
-    fn of(form: &SetupForm) -> Self {
-        Self { step: Step::of_action(&form.action), done: None, scim: None }
-    }
-}
-
-/// URL and new token of the SCIM service, which the page shows once.
+/// URL and new token of the SCIM service, while the browser keeps it.
 struct ScimAccess {
     url: String,
     token: Secret,
@@ -168,63 +165,103 @@ impl SetupForm {
     }
 }
 
+/// Returns the name of a link in addresses. It does not reveal the token.
+fn link_id(token: &Secret) -> String {
+    mark("setup link", token.expose())
+}
+
+fn kept_link(id: &str) -> String {
+    format!("setup link {id}")
+}
+
+fn kept_scim_token(token: &Secret) -> String {
+    format!("SCIM token of {}", token.expose())
+}
+
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     // After a test login, `state` contains the parameters of the page.
-    let returned = parameter(&call.query, "tested").and(parameter(&call.query, "state"));
+    let is_tested = parameter(&call.query, "tested").is_some();
+    let returned = parameter(&call.query, "state").filter(|_| is_tested);
     let flow = returned.unwrap_or_else(|| call.query.clone());
-    let token = parameter(&call.query, "token").or_else(|| kept_token(&call, &flow));
-    let token = Secret::given(&token.unwrap_or_default());
-    let page = Page::of_secret(&call, &token, Purpose::SetupLink, &flow).await?;
-    match find(&page, &token).await? {
-        Some(setup) => {
-            let tested = parameter(&call.query, "tested").map(|_| Step::Test);
-            let step = Step::select(parameter(&call.query, "step").as_deref(), &setup);
-            let view = View {
-                step: tested.unwrap_or(step),
-                done: parameter(&call.query, "done"),
-                scim: None,
-            };
-            let form = values(&token, &setup);
-            let Raw(mut response) = render(&page, StatusCode::OK, &setup, &form, view).await?;
-            Cookie::Setup(page.owner.id()).set(
-                &call.app,
-                &mut response,
-                token.expose(),
-                COOKIE_TTL,
-            );
-            Ok(Raw(response))
+    let kept = KeptSecrets::of(&call);
+    let given = parameter(&call.query, "token").map(|token| Secret::given(&token));
+    let token = given.clone().or_else(|| kept.get(&kept_link(&parameter(&flow, "link")?)));
+    let token = token.unwrap_or_else(|| Secret::given(""));
+    let mut page = Page::of_secret(&call, SETUP_PAGE, &token, Purpose::SetupLink, &flow).await?;
+    if token.expose().is_empty() {
+        let t = &page.frame.t;
+        let notice = Notice::new(&page.frame, &t.token_missing_title, [&t.token_missing_lead]);
+        return page.show(StatusCode::OK, &notice);
+    }
+    page.frame.own_parameters = format!("link={}", link_id(&token));
+    let Some(setup) = find(&page, &token).await? else { return ended(&page) };
+    bind(&mut page, &setup)?;
+    let step = match page.frame.refused_action() {
+        "" if is_tested => Step::Test,
+        "" => Step::select(parameter(&call.query, "step").as_deref(), &setup),
+        action => Step::of_action(action),
+    };
+    let done = parameter(&call.query, "done");
+    let is_issued = done.as_deref() == Some("issue-scim-token");
+    let url = format!("{}{SERVICE_PATH}", page.owner.urls().base);
+    let scim = kept.get(&kept_scim_token(&token)).filter(|_| is_issued);
+    let view = View { step, done, scim: scim.map(|token| ScimAccess { url, token }) };
+    let form = match page.frame.refused_form::<SetupForm>() {
+        Some(form) if form.action == "connect" => {
+            SetupForm { token: token.expose().into(), ..form }
         }
-        None => ended(&page),
+        Some(SetupForm { action, domain, group, role, .. }) => {
+            SetupForm { action, domain, group, role, ..values(&token, &setup) }
+        }
+        None => values(&token, &setup),
+    };
+    let Raw(response) = render(&page, &setup, &form, view).await?;
+    // The script's requests must not store the cookie, because they could undo a form in between.
+    match given {
+        Some(_) => keep(kept, &token).send(response),
+        None => Ok(Raw(response)),
     }
 }
 
-/// Returns the token in the cookie of the flow's tenant.
-fn kept_token(call: &Call, flow: &str) -> Option<String> {
-    let named = parameter(flow, "tenant").and_then(|id| id.parse::<TenantId>().ok());
-    let tenant = named.as_ref().or_else(|| Some(call.tenant().ok()?.id()))?;
-    Cookie::Setup(tenant).of(&call.app, &call.headers)
+fn keep<'a>(kept: KeptSecrets<'a>, token: &Secret) -> KeptSecrets<'a> {
+    kept.with(&kept_link(&link_id(token)), token.expose(), KEPT_FOR)
+}
+
+/// Binds the forms to the connection that they overwrite.
+fn bind(page: &mut Page, setup: &Setup) -> Result<(), Error> {
+    let form = values(&Secret::given(""), setup);
+    let saml = setup.connection.as_ref().and_then(Connection::saml);
+    let texts = [form.issuer, form.client_id, form.metadata_url];
+    page.bind(&(
+        texts,
+        form.groups_claim,
+        form.jit_provisioning,
+        saml.map(|it| &it.attribute_mapping),
+    ))
 }
 
 async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, SETUP_PAGE, &form.form_token).await?;
-    page.frame.path = None;
     let token = Secret::given(&form.token);
+    page.frame.own_parameters = format!("link={}", link_id(&token));
     let Some(setup) = find(&page, &token).await? else { return ended(&page) };
+    if matches!(&*form.action, "connect" | "map-attributes" | "choose-saml" | "choose-oidc") {
+        bind(&mut page, &setup)?;
+    }
     let context = setup.context(call.context(), &token);
-    let acted = match form.action.as_str() {
+    let kept = keep(KeptSecrets::of(&call), &token);
+    match form.action.as_str() {
         "test" => {
-            let state = page.frame.flow.query();
+            let address = page.frame.address();
+            let state = address.split_once('?').unwrap_or_default().1.to_owned();
             let started =
                 SetupLinks::of(&page.owner).start_test_login(&context, &setup, state).await?;
-            redirect_to_provider(&page, &call, &started).map(|Raw(response)| response)
+            kept.send(redirect_to_provider(&page, &call, &started)?.0)
         }
         "issue-scim-token" => {
             let (_, issued) = ScimTokens::of(&page.owner).issue(&context, GRACE).await?;
-            let url = format!("{}{SERVICE_PATH}", page.owner.urls().base);
-            let view = View { scim: Some(ScimAccess { url, token: issued }), ..View::of(&form) };
-            render(&page, StatusCode::OK, &setup, &values(&token, &setup), view)
-                .await
-                .map(|Raw(response)| response)
+            let kept = kept.with(&kept_scim_token(&token), issued.expose(), SHOWN_FOR);
+            kept.send(go_to_step(&page, Step::Directory, &form.action)?)
         }
         "finish" => {
             let is_enabled = SetupLinks::of(&page.owner).complete(&context).await?;
@@ -235,33 +272,14 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
             } else {
                 "/ui/done/setup-saved"
             };
-            let mut response = page.go_to(done)?;
-            Cookie::Setup(page.owner.id()).clear(&call.app, &mut response);
-            return Ok(Raw(response));
+            kept.without(&kept_scim_token(&token)).send(page.go_to(done)?)
         }
-        _ => change(&page, &context, &setup, &form).await,
-    };
-    match acted {
-        Ok(mut response) => {
-            Cookie::Setup(page.owner.id()).set(
-                &call.app,
-                &mut response,
-                token.expose(),
-                COOKIE_TTL,
-            );
-            Ok(Raw(response))
-        }
-        Err(error) => {
-            let status = page.add_error(error)?;
-            let form = if form.action == "connect" {
-                form
-            } else {
-                let SetupForm { action, domain, group, role, .. } = form;
-                SetupForm { action, domain, group, role, ..values(&token, &setup) }
-            };
-            render(&page, status, &setup, &form, View::of(&form)).await
-        }
+        _ => kept.send(change(&page, &context, &setup, &form).await?),
     }
+}
+
+fn go_to_step(page: &Page, step: Step, done: &str) -> Result<Response, Error> {
+    see_other(&page.frame.address_with(&format!("step={}&done={done}", step.name())))
 }
 
 /// Changes the domains, the connection or the role mapping.
@@ -277,7 +295,8 @@ async fn change(
             Domains::of(owner).add(context, without_scheme(&form.domain), false).await?;
         }
         "verify-domain" => {
-            Domains::of(owner).verify(context, &form.domain).await?;
+            let verified = Domains::of(owner).verify(context, &form.domain).await;
+            verified.map_err(|error| form_errors::of_lookup(&page.frame.t, error.into()))?;
         }
         "remove-domain" => Domains::of(owner).remove(context, &form.domain, false).await?,
         "choose-saml" => {
@@ -303,7 +322,7 @@ async fn change(
         "connect" => Step::Directory,
         action => Step::of_action(action),
     };
-    page.go_to_with(SETUP_PAGE, &format!("step={}&done={}", next.name(), form.action))
+    go_to_step(page, next, &form.action)
 }
 
 /// Returns the state of the setup; `None` if the link has ended.
@@ -337,13 +356,7 @@ fn values(token: &Secret, setup: &Setup) -> SetupForm {
     }
 }
 
-async fn render(
-    page: &Page,
-    status: StatusCode,
-    setup: &Setup,
-    form: &SetupForm,
-    view: View,
-) -> Result<Raw, Error> {
+async fn render(page: &Page, setup: &Setup, form: &SetupForm, view: View) -> Result<Raw, Error> {
     let frame = &page.frame;
     let t = &page.frame.t.setup;
     if !setup.features.allows(Features::WITH_SETUP_LINKS) {
@@ -374,7 +387,9 @@ async fn render(
     };
     let is_enabled = connection.is_some_and(|connection| connection.is_enabled);
     let is_failing = connection.is_some_and(Connection::is_failing);
-    let tests = setup.tests.iter().map(|test| TestRow::of(test, t));
+    let groups = Groups::of(page, setup.organization.id, offers_scim).await?;
+    let (_, issued) = ScimTokens::of(&page.owner).directory_state(setup.organization.id).await?;
+    let tests = Vec::from_iter(setup.tests.iter().map(|test| TestRow::of(test, t, &groups)));
     let template = SetupPage {
         page: frame,
         t,
@@ -405,15 +420,16 @@ async fn render(
         is_connected: connection.is_some_and(Connection::is_complete),
         is_ready: (is_enabled && !is_failing) || Step::Test.is_complete(setup),
         // A successful test of a failing connection is older than its fault.
-        tests: tests.filter(|test| !(is_failing && test.has_succeeded)).collect(),
+        tests: tests.into_iter().filter(|test| !(is_failing && test.has_succeeded)).collect(),
         mapping: MappingRow::all(frame, connection),
         scim: view.scim,
+        has_scim_token: issued.is_some(),
         requests: setup.requests.iter().map(RequestRow::of).collect(),
-        groups: Groups::of(page, setup.organization.id, offers_scim).await?,
+        groups,
         mapping_form: MappingForm {
             origin: ("token", form.token.clone()),
             submitted: form.mapping_change(),
         },
     };
-    page.show(status, &template)
+    page.show(StatusCode::OK, &template)
 }

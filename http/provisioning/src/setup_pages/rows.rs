@@ -7,6 +7,8 @@ use janua_provisioning_state::scim::ScimClientRequest;
 use janua_state::identity::single_sign_on::saml::ReceivedAttributes;
 use janua_state::identity::single_sign_on::{Connection, TestLogin, TestResult};
 
+use crate::group_roles::Groups;
+
 /// A domain, with the record that verifies it.
 pub(super) struct DomainRow {
     pub(super) domain: String,
@@ -73,17 +75,15 @@ impl RequestRow {
 }
 
 impl TestRow {
-    pub(super) fn of(test: &TestLogin, t: &SetupTexts) -> Self {
+    pub(super) fn of(test: &TestLogin, t: &SetupTexts, groups: &Groups<'_>) -> Self {
         let email = test.email.as_deref().unwrap_or("–");
         let (text, reason) = match &test.result {
             TestResult::Accepted(roles) => {
-                let names = Vec::from_iter(roles.iter().map(|role| role.name()));
-                (fill(&t.test_accepted, "role", &names.join(", ")), String::new())
+                (fill(&t.test_accepted, "role", &groups.titles(roles)), String::new())
             }
             TestResult::AddressRejected => (t.test_address.clone(), String::new()),
-            TestResult::Failed(reason) | TestResult::Refused(reason) => {
-                (t.test_failed.clone(), reason.clone())
-            }
+            TestResult::Refused(reason) => (t.test_refused.clone(), reason.clone()),
+            TestResult::Failed(reason) => (t.test_failed.clone(), reason.clone()),
         };
         Self {
             text: fill(&text, "email", email),

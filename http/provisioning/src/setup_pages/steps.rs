@@ -5,7 +5,6 @@
 use janua_pages::texts::SetupTexts;
 use janua_provisioning_actors::setup_links::Setup;
 use janua_state::frame::feature_set::Feature;
-use janua_state::identity::single_sign_on::TestResult;
 
 use crate::group_roles::{MAP, SET_DEFAULT, UNMAP};
 
@@ -76,9 +75,7 @@ impl Step {
             Self::Provider => setup.connection.as_ref().is_some_and(|known| known.is_complete()),
             Self::Directory => setup.requests.iter().any(|request| request.reason.is_none()),
             Self::Roles => setup.has_mapped_groups,
-            Self::Test => {
-                setup.tests.iter().any(|test| matches!(test.result, TestResult::Accepted(_)))
-            }
+            Self::Test => setup.tests.iter().any(|test| test.result.proves_connection()),
         }
     }
 }

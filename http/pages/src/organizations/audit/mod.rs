@@ -23,6 +23,7 @@ use janua_state::features::audit::EventFilter;
 use janua_state::frame::event::Event;
 use janua_state::frame::permission::Permission;
 use serde::Deserialize;
+use serde_json::Value;
 use url::form_urlencoded;
 use utoipa::ToSchema;
 
@@ -112,6 +113,10 @@ impl OrganizationForm for AuditForm {
         Ok(Self { person, kind, from, to, ..Self::default() })
     }
 
+    async fn stored_values(&self, _: &Selected) -> Result<Value, Error> {
+        Ok(Value::Null)
+    }
+
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let call = &selected.call;
         let t = &*selected.page.frame.t;
@@ -147,7 +152,7 @@ impl OrganizationForm for AuditForm {
         Ok(response)
     }
 
-    async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
+    async fn render(&self, selected: &Selected) -> Result<Raw, Error> {
         let frame = &selected.page.frame;
         let filter = self.filter();
         let before = parameter(&selected.call.query, "before").map(|text| text.parse::<u64>());
@@ -174,7 +179,7 @@ impl OrganizationForm for AuditForm {
             newest: before.map(|_| selected.address(PATH, &query)),
             older: next.map(|next| selected.address(PATH, &format!("{query}&before={next}"))),
         };
-        let status = if problem.is_some() { StatusCode::BAD_REQUEST } else { status };
+        let status = if problem.is_some() { StatusCode::BAD_REQUEST } else { StatusCode::OK };
         selected.page.show(status, &template)
     }
 }

@@ -1,28 +1,64 @@
-//! Forms of the hosted pages and their CSRF protection.
+//! Forms of the hosted pages: their token, and the way from a form back to its page.
 //!
 //! Invariant: a form is processed only if its request comes from this origin (`Sec-Fetch-Site`, else
 //! `Origin`), and contains the token of the browser's `SameSite=Lax` cookie. Otherwise another site
 //! could submit it for a visitor, for example to sign them in to the attacker's account.
+//!
+//! Invariant: the token also names the user and the values that the page has shown. Otherwise "Delete your account" in an
+//! old tab would delete whoever has signed in since.
+
+pub mod address;
+pub mod kept;
+mod on_page;
+pub mod refusal;
+mod sealed;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::HeaderMap;
 use janua_base::username::Username;
 use janua_http::browser::same_origin::is_same_origin;
-use janua_http::error::Error;
+use janua_http::error::{Detail, Error};
 use janua_http::types::fields::{self, FieldValue};
 use sha2::{Digest, Sha256};
 
-/// Rejects a form that another site has sent, or that was issued to another browser.
-pub fn guard(headers: &HeaderMap, cookie: Option<&str>, sent: &str) -> Result<(), Error> {
-    let given = cookie.is_some_and(|cookie| digest(&token(cookie)) == digest(sent));
-    if given && is_same_origin(headers) { Ok(()) } else { Err(Error::stale_form()) }
+/// The detail of the error for a form that was shown to another user.
+pub(crate) const OTHER_USER: &str = "formUser";
+
+/// The detail of the error for a form whose values have changed since it was shown.
+pub(crate) const OTHER_VALUES: &str = "formValues";
+
+/// The characters in a token before its user, and before its values.
+const USER: char = '.';
+pub(crate) const VALUES: char = '~';
+
+/// Rejects a form that another site has sent, or that was issued to another browser or user. `expected` is the
+/// [`token`] that a page would receive now.
+pub fn guard(headers: &HeaderMap, expected: &str, sent: &str) -> Result<(), Error> {
+    let matches_up_to = |ends: &[char]| {
+        let start = |token: &str| digest(token.split(ends).next().unwrap_or_default());
+        start(expected) == start(sent)
+    };
+    if !is_same_origin(headers) || !matches_up_to(&[USER, VALUES]) {
+        return Err(Error::stale_form());
+    }
+    if matches_up_to(&[VALUES]) { Ok(()) } else { Err(outdated(OTHER_USER)) }
 }
 
-/// Returns the token in the forms of the browser with this cookie. It does not reveal the cookie, because a tenant's style
-/// sheet can read a form.
-pub fn token(cookie: &str) -> String {
-    mark("form", cookie)
+/// Creates the error for a form that no longer matches the browser's user, or the stored values.
+pub(crate) fn outdated(part: &str) -> Error {
+    Error::stale_form()
+        .with_details(vec![Detail::new(part, "has changed since the page was shown")])
+}
+
+/// Returns the token in the forms of the browser with this cookie, for a user or, if that is empty, for a visitor without
+/// one. It does not reveal the cookie, because a tenant's style sheet can read a form.
+pub fn token(cookie: &str, user: &str) -> String {
+    let browser = mark("form", cookie);
+    if user.is_empty() {
+        return browser;
+    }
+    format!("{browser}{USER}{}", mark(&format!("user {user}"), cookie))
 }
 
 /// Returns the text of an optional field without the spaces around it; `None` if it is empty.
@@ -69,7 +105,7 @@ mod tests {
             .iter()
             .map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value)))
             .collect();
-        guard(&headers, Some("given"), &token("given")).is_ok()
+        guard(&headers, &token("given", ""), &token("given", "")).is_ok()
     }
 
     #[test]
@@ -85,12 +121,12 @@ mod tests {
     }
 
     #[test]
-    fn a_form_is_accepted_only_from_its_browser() {
-        let headers = HeaderMap::new();
-        assert!(guard(&headers, Some("a"), &token("a")).is_ok());
-        assert!(guard(&headers, Some("a"), "a").is_err());
-        assert!(guard(&headers, Some("a"), &token("b")).is_err());
-        assert!(guard(&headers, Some("a"), "").is_err());
-        assert!(guard(&headers, None, "").is_err());
+    fn a_form_is_accepted_only_from_its_browser_and_user() {
+        let accepts = |sent: &str| guard(&HeaderMap::new(), &token("a", "ann"), sent).is_ok();
+        assert!(accepts(&token("a", "ann")));
+        assert!(accepts(&format!("{}{VALUES}1", token("a", "ann"))));
+        for sent in ["a", "", &token("b", "ann"), &token("a", "bob"), &token("a", "")] {
+            assert!(!accepts(sent), "{sent}");
+        }
     }
 }
