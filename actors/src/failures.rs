@@ -42,7 +42,7 @@ impl TenantRef {
 async fn record(tenant: &TenantRef, result: RecordResult) -> Result<(), RequestError> {
     let node = tenant.node();
     if is_change(tenant, &result)? {
-        node.propose_anywhere(tenant.number(), &Context::system(), &result).await?;
+        node.propose_to(tenant.number(), &Context::system(), &result).await?;
     }
     Ok(())
 }

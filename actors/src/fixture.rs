@@ -13,11 +13,16 @@ use crate::runtime::{Options, Runtime};
 
 /// Starts the actors of a node that leads its only shard.
 pub async fn start_runtime(directory: &Path) -> Runtime {
-    let options = janua_engine::Options { shards: 1, ..janua_engine::Options::new(directory) };
-    let shards = Shards::open(options, Components::new(StateMachine)).await.expect("open shards");
+    start_runtime_with(directory, SystemClock::default(), Options::default()).await
+}
+
+/// Starts such a node with this clock and these options.
+pub async fn start_runtime_with(directory: &Path, clock: SystemClock, options: Options) -> Runtime {
+    let storage = janua_engine::Options { shards: 1, ..janua_engine::Options::new(directory) };
+    let shards = Shards::open(storage, Components::new(StateMachine)).await.expect("open shards");
     let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-    let options = Options { cost, ..Options::default() };
-    let clock = Arc::new(SystemClock::default());
+    let options = Options { cost, ..options };
+    let clock = Arc::new(clock);
     let runtime = Runtime::start(Arc::new(shards), Key::new([1; 32]), clock, options);
     runtime.await.expect("a runtime")
 }

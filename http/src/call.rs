@@ -73,7 +73,7 @@ pub struct Call {
     pub idempotency: Option<ClientIdempotencyKey>,
     /// Cluster-wide unique id of the request, if there are several nodes.
     pub operation: Option<Operation>,
-    /// The run of a request that must take effect once, if there are several nodes.
+    /// The run of the request; `None` while the node starts.
     pub(crate) run: Option<Run>,
     /// True if the endpoint accepts impersonated sessions.
     pub(crate) allows_impersonation: bool,
@@ -130,6 +130,7 @@ impl Call {
             device_token: None,
             account_proof: AccountProof::default(),
             exceeds_rate_limit: self.limited_for.is_some(),
+            is_admitted: false,
         }
     }
 

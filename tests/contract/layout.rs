@@ -143,8 +143,10 @@ fn is_declared(path: &Path) -> bool {
 fn a_handler_proposes_at_most_one_command_and_prepares_none() {
     let preparations = [".propose_", ".prepare_", ".new_id(", ".random", ".now()"];
     let mut proposals = 0;
-    for path in sources(&workspace().join("http")) {
-        let text = fs::read_to_string(&path).unwrap();
+    // The planner of the configuration document is the exception that ARCHITECTURE.md names.
+    let planner = workspace().join("http/api/src/configuration/planner.rs");
+    for path in sources(&workspace().join("http")).into_iter().filter(|path| *path != planner) {
+        let text = fs::read_to_string(&path).unwrap().replace(".propose_to(", ".propose(");
         for function in text.split("fn ").filter(|function| function.contains(".propose")) {
             proposals += 1;
             let (before, _) = function.split_once(".propose(").unwrap_or((function, ""));

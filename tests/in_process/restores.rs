@@ -73,7 +73,7 @@ async fn a_restore_continues_after_a_failed_handover() {
     // The source refuses the handover while it has another generation.
     let set_generation = async |generation: u32| {
         let from = Residence::load(&home.read().await.unwrap(), TENANT).unwrap();
-        node.propose_to_shard(home, &Advance { from, generation, state: from.state })
+        node.propose_as_leader(home, &Advance { from, generation, state: from.state })
             .await
             .unwrap();
         from.generation
@@ -96,6 +96,6 @@ async fn a_tenant_is_shown_as_lost_after_an_interrupted_replacement() {
     assert_eq!(status().await, "active");
     let node = server.app.runtime().unwrap().node();
     let copy = RestoredCopy { tenant: TENANT, generation: 9, present: Present::InTarget };
-    node.propose_to_shard(node.shards.of(TENANT), &BeginRestore(copy)).await.unwrap();
+    node.propose_as_leader(node.shards.of(TENANT), &BeginRestore(copy)).await.unwrap();
     assert_eq!(status().await, "lost");
 }

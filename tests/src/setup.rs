@@ -36,9 +36,9 @@ const TEST_SETTINGS: [(&str, &str); 16] = [
 /// The setting with the operator token.
 pub const OPERATOR: &str = "bootstrap.operator_token";
 
-/// The variable with which a debug build loses the first response to each request that it forwards. If the tests themselves
-/// have it, they reach each single node through a second one.
-pub const LOSE_RESPONSES: &str = "LOSE_FORWARDED_RESPONSES";
+/// The variable with which a debug build loses the first reply to each forwarded request and to each command. If the tests
+/// themselves have it, they reach each single node through a second one.
+pub const LOSE_RESPONSES: &str = "LOSE_RESPONSES";
 
 /// A node before its start.
 pub struct Setup {

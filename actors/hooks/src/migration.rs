@@ -92,7 +92,7 @@ impl PasswordVerifier for Handlers {
             let rejection = is_failed.then_some(Rejection::InvalidCredentials);
             let end = EndAttempt { attempt, user: id, name: name.into(), rejection };
             if !is_failed {
-                node.propose_anywhere(tenant.number(), &Context::system(), &end).await?;
+                node.propose_to(tenant.number(), &Context::system(), &end).await?;
             }
             let response = result?.response;
             let former = match response {

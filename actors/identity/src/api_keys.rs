@@ -172,7 +172,7 @@ impl<'a> ApiKeys<'a> {
             return Ok(());
         }
         let add = AddRoutes { tenant: self.tenant.id().clone(), keys };
-        self.tenant.node().propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &add).await
+        self.tenant.node().propose_to(TenantNumber::CLUSTER, &Context::system(), &add).await
     }
 
     /// Updates an API key. The caller must have each scope that it adds.

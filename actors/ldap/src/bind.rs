@@ -65,7 +65,7 @@ impl Ldap<'_> {
         if end.rejection.is_some() {
             return Err(tenant.record_failure(context, &end).await.into());
         }
-        tenant.node().propose_anywhere(tenant.number(), &Context::system(), &end).await?;
+        tenant.node().propose_to(tenant.number(), &Context::system(), &end).await?;
         if result == Err(LdapError::Timeout) {
             self.count_late_rejection(step, client, end);
         }

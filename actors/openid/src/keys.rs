@@ -5,8 +5,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
-use janua_actors::proposal::retry_if_stale;
-use janua_actors::replica_reads::require_leader;
+use janua_actors::proposal::{PreparedCommand, retry_if_stale};
 use janua_actors::request::context::Context;
 use janua_actors::tokens::algorithm_name;
 use janua_base::ids::TenantNumber;
@@ -118,10 +117,12 @@ impl Provider {
         if let Some(keys) = self.read_keys(number).await? {
             return Ok(keys);
         }
-        require_leader()?;
-        let rs256 = self.tenant.generate_key(Algorithm::RS256, number).await?;
-        let es256 = self.tenant.generate_key(Algorithm::ES256, number).await?;
-        self.tenant.propose(&Context::system(), AddKeys(IssuerKeys { rs256, es256 })).await?;
+        let generate = async {
+            let rs256 = self.tenant.generate_key(Algorithm::RS256, number).await?;
+            let es256 = self.tenant.generate_key(Algorithm::ES256, number).await?;
+            PreparedCommand::new(&AddKeys(IssuerKeys { rs256, es256 }))
+        };
+        self.tenant.propose_with(&Context::system(), generate).await?;
         Ok(self.read_keys(number).await?.ok_or(Rejection::Stale)?)
     }
 

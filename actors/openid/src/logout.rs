@@ -231,7 +231,7 @@ impl Provider {
         }
         let report =
             ReportLogout { sequence: logout.sequence, delivery: delivery.clone(), is_final };
-        self.tenant.node().propose(self.tenant.number(), &report).await?;
+        self.tenant.node().propose_as_leader(self.tenant.number(), &report).await?;
         Ok((!is_final).then_some(delivery))
     }
 

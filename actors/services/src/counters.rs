@@ -26,7 +26,12 @@ impl<K: Eq + Hash + Send + Sync + 'static> Counters<K> {
     }
 
     /// Changes a counter. No other thread changes it meanwhile.
+    ///
+    /// Invariant: a request that changes a counter runs at the leader. With a counter at each replica, a client could
+    /// multiply its limit by using all nodes.
     pub fn update<T>(&self, key: K, change: impl FnOnce(&mut Counter) -> T) -> T {
+        // The replica discards the result.
+        crate::effects::require_leader().ok();
         change(&mut self.0.entry(key).or_default())
     }
 

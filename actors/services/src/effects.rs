@@ -1,64 +1,48 @@
-//! The effects of the current request: its writes, and its calls that may change something at another system. A request
-//! with an effect must not start again. They are stored in the task's context, so that clients need no parameter for them.
+//! The run of the current request, as the services see it. It is stored in the task's context, so that clients and
+//! counters need no parameter for it. `janua_actors::request::run` has its rules. Background work has no run.
 
+use std::any::Any;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 tokio::task_local! {
-    static CURRENT: Effects;
+    static CURRENT: Arc<dyn RequestRun>;
 }
 
-/// Counts the effects of one attempt of a request. Clones share the count.
-#[derive(Debug, Clone, Default)]
-pub struct Effects(Arc<State>);
-
-#[derive(Debug, Default)]
-struct State {
-    count: AtomicUsize,
-    are_refused: AtomicBool,
-}
-
-/// An earlier attempt of the request has written, so this one may have no effect.
+/// The run permits no such work, because the request starts again elsewhere or has already run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Refused;
 
-impl Effects {
-    /// Runs `work` with this count.
-    pub fn scope<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
-        CURRENT.scope(self.clone(), work)
-    }
+/// One attempt of a request on this node.
+pub trait RequestRun: Any + Send + Sync {
+    /// Fails at a replica, which then forwards the request whatever its handler returns.
+    fn require_leader(&self) -> Result<(), Refused>;
 
-    /// Counts an effect before it starts.
-    pub fn begin(&self) -> Result<(), Refused> {
-        if self.are_refused() {
-            return Err(Refused);
-        }
-        self.0.count.fetch_add(1, Ordering::AcqRel);
-        Ok(())
-    }
-
-    /// Takes back [`Self::begin`], for an effect that has certainly not started.
-    pub fn cancel(&self) {
-        self.0.count.fetch_sub(1, Ordering::AcqRel);
-    }
-
-    /// True if an effect may have started.
-    pub fn exist(&self) -> bool {
-        self.0.count.load(Ordering::Acquire) > 0
-    }
-
-    /// Refuses all further effects.
-    pub fn refuse(&self) {
-        self.0.are_refused.store(true, Ordering::Release);
-    }
-
-    /// True after [`Self::refuse`].
-    pub fn are_refused(&self) -> bool {
-        self.0.are_refused.load(Ordering::Acquire)
-    }
+    /// Counts a call that may change something at another system, before it starts.
+    fn begin_call(&self) -> Result<(), Refused>;
 }
 
-/// Counts a call to another system for the current request. Background work has no count.
+/// Runs `work` as a part of this run.
+pub fn scope<F: Future>(run: Arc<dyn RequestRun>, work: F) -> impl Future<Output = F::Output> {
+    CURRENT.scope(run, work)
+}
+
+/// Returns the current run.
+pub fn current<R: RequestRun>() -> Option<Arc<R>> {
+    let run: Arc<dyn Any + Send + Sync> = CURRENT.try_with(Arc::clone).ok()?;
+    run.downcast().ok()
+}
+
+/// Reads the current run.
+pub fn read<R: RequestRun, T>(read: impl FnOnce(&R) -> Option<T>) -> Option<T> {
+    CURRENT.try_with(|run| read((&**run as &dyn Any).downcast_ref()?)).ok()?
+}
+
+/// See [`RequestRun::require_leader`].
+pub fn require_leader() -> Result<(), Refused> {
+    CURRENT.try_with(|run| run.require_leader()).unwrap_or(Ok(()))
+}
+
+/// See [`RequestRun::begin_call`].
 pub fn begin_call() -> Result<(), Refused> {
-    CURRENT.try_with(Effects::begin).unwrap_or(Ok(()))
+    CURRENT.try_with(|run| run.begin_call()).unwrap_or(Ok(()))
 }

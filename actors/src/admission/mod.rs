@@ -31,7 +31,6 @@ use self::budgets::Charge;
 pub(crate) use self::capacity::{Capacity, Grant};
 pub(crate) use self::queue::WriteQueue;
 use crate::error::RequestError;
-use crate::replica_reads::require_leader;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::{Mailbox, TenantMessage};
@@ -132,7 +131,7 @@ impl LocalNode {
         Ticket::admitted(self.payer_of_command(proposal.tenant, &proposal.authorization))
     }
 
-    /// Passes the proposal of a stream, a job or another node to the actor of its tenant.
+    /// Passes a proposal to the actor of its tenant on this node.
     pub(crate) fn write<'a>(
         &'a self,
         shard: &'a ShardHandle,
@@ -155,7 +154,6 @@ impl Mailbox {
         mut proposal: Box<Proposal>,
         ticket: Ticket,
     ) -> Result<Outcome, RequestError> {
-        require_leader()?;
         let command = registry().command(&proposal.command.name)?;
         let class = command.class;
         let principal = proposal.authorization.principal;

@@ -113,9 +113,9 @@ async fn jobs_and_streams_wait_at_the_actor_while_logins_and_revocations_pass() 
     };
     let all = tokio::try_join!(
         detached.propose(&context, Import::default()),
-        node.propose(tenant.number(), &import),
-        node.propose_anywhere(tenant.number(), &context, &import),
-        node.propose_to_shard(tenant.shard(), &sweep),
+        node.propose_as_leader(tenant.number(), &import),
+        node.propose_to(tenant.number(), &context, &import),
+        node.propose_as_leader(tenant.shard(), &sweep),
         others,
     );
     assert_eq!((all.err(), fixture.position()), (None, before + 6));
@@ -263,7 +263,8 @@ async fn a_command_of_a_later_version_fails_with_the_remedy() {
     let mut command = EncodedCommand::new(&Import::default()).expect("a command");
     command.since = u16::MAX;
     let proposal = tenant.node().proposal(tenant.number(), &Context::system(), command);
-    let written = tenant.node().write_anywhere(proposal).await;
+    let ticket = tenant.node().ticket(&proposal);
+    let written = tenant.node().write(tenant.shard(), proposal, ticket).await;
     assert!(written.is_err_and(|error| error.to_string().contains("finish the upgrade")));
     assert_eq!(fixture.position(), before);
 }

@@ -79,7 +79,7 @@ impl Runtime {
     pub async fn raise_default_shard(&self) -> Result<(), RequestError> {
         let node = self.node();
         let empty = RemoveExpired { entries: Vec::new() };
-        node.propose_to_shard(node.shards.of(TenantNumber::DEFAULT), &empty).await.map(drop)
+        node.propose_as_leader(node.shards.of(TenantNumber::DEFAULT), &empty).await.map(drop)
     }
 
     fn generate_secrets(&self, bootstrap: Bootstrap) -> ClusterSecrets {
@@ -128,7 +128,7 @@ impl Runtime {
             storage_quota: None,
             replace: true,
         };
-        node.propose(number, &create).await
+        node.propose_as_leader(number, &create).await
     }
 
     async fn record_cluster(&self, secrets: &ClusterSecrets) -> Result<(), RequestError> {
@@ -150,7 +150,7 @@ impl Runtime {
             }],
             keys: keys.map(|key| (key.hash(), TenantNumber::DEFAULT)).to_vec(),
         };
-        node.propose(TenantNumber::CLUSTER, &create).await
+        node.propose_as_leader(TenantNumber::CLUSTER, &create).await
     }
 }
 

@@ -1,6 +1,4 @@
 //! Operation of the cluster: backups, certificates, restores, recovery, moves of tenants and their load.
-//!
-//! This file has the changes by an operator. Each is proposed with its principal, for the audit log.
 
 pub mod backup;
 pub mod bootstrap;
@@ -10,11 +8,13 @@ pub mod moves;
 pub mod recovery;
 pub mod restore;
 
-use janua_base::encryption::Key;
+use janua_base::codec;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
 use janua_state::cluster::Cluster;
-use janua_state::frame::command::Command;
+use janua_state::cluster::tenant_registry::Reserve;
+use janua_state::frame::command::EncodedCommand;
+use zeroize::Zeroizing;
 
 use crate::error::RequestError;
 use crate::request::context::Context;
@@ -32,17 +32,18 @@ impl Runtime {
         Ok(is_operators.await?.is_some())
     }
 
-    /// Changes the records of the cluster, on any leader. Every such step can be repeated.
-    pub async fn cluster<C: Command>(
+    /// Reserves the name of a new tenant, and returns its number. A repeated request also receives the `secrets` of the
+    /// first one.
+    pub async fn reserve_tenant(
         &self,
         context: &Context,
-        command: &C,
-    ) -> Result<C::Reply, RequestError> {
-        self.node().propose_anywhere(TenantNumber::CLUSTER, context, command).await
-    }
-
-    /// The key for the idempotency records of the cluster.
-    pub fn cluster_idempotency_key(&self) -> Key {
-        self.node().cluster_key.derive("idempotency")
+        reserve: &Reserve,
+        secrets: &[u8],
+    ) -> Result<(TenantNumber, Option<Zeroizing<Vec<u8>>>), RequestError> {
+        let command = EncodedCommand::new(reserve)?;
+        let cluster = TenantNumber::CLUSTER.into();
+        let (number, recorded) =
+            self.node().submit_to(cluster, context, command, Some(secrets)).await?;
+        Ok((codec::decode(&number)?, recorded))
     }
 }

@@ -23,6 +23,8 @@ use tokio::sync::Mutex;
 
 use crate::error::RequestError;
 use crate::gateway::Kind;
+use crate::proposal::Destination;
+use crate::request::context::Context;
 use crate::routing::hosts::Hosts;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
@@ -103,7 +105,8 @@ impl<'a> Recovery<'a> {
             let key = self.next_signing_key(&tenant).await?;
             let step = ChangeEpoch { key, max: AT_ONCE };
             // Until the copies are settled, the route may lead to another shard.
-            while let some @ 1.. = self.node.propose_in(shard, number, &step).await? {
+            let copy = Destination::copy(number, shard.id());
+            while let some @ 1.. = self.node.propose_as_leader(copy, &step).await? {
                 ended += u64::from(some);
             }
         }
@@ -121,7 +124,7 @@ impl<'a> Recovery<'a> {
                 None => None,
             };
             let step = ContinueSignOut { tenant: number, key };
-            while !self.node.propose_in(shard, TenantNumber::CLUSTER, &step).await? {}
+            while !self.node.propose_as_leader(shard, &step).await? {}
         }
     }
 
@@ -195,21 +198,23 @@ impl<'a> Recovery<'a> {
         let node = self.node;
         match correction {
             Correction::Activate(activate) => {
-                node.propose_to_any_shard(activate.shard, &activate).await.map(drop)
+                node.propose_to(activate.shard, &Context::system(), &activate).await.map(drop)
             }
             Correction::Advance(shard, advance) => {
-                node.propose_to_any_shard(shard, &advance).await.map(drop)
+                node.propose_to(shard, &Context::system(), &advance).await.map(drop)
             }
-            Correction::Vacate(shard, vacate) => node.propose_to_any_shard(shard, &vacate).await,
+            Correction::Vacate(shard, vacate) => {
+                node.propose_to(shard, &Context::system(), &vacate).await
+            }
             Correction::Locate(location) => {
-                node.propose(TenantNumber::CLUSTER, &Locate(location)).await
+                node.propose_as_leader(TenantNumber::CLUSTER, &Locate(location)).await
             }
             Correction::Reinstate(copy, generation) => {
                 let found = all.former.iter().find(|(former, _)| *former == copy);
                 let (_, tenant) = found.ok_or(Rejection::Stale)?;
                 let key = self.next_signing_key(tenant).await?;
                 let step = Reinstate { from: copy.residence, generation, key, cause };
-                while !node.propose_to_any_shard(copy.shard, &step).await? {}
+                while !node.propose_to(copy.shard, &Context::system(), &step).await? {}
                 tracing::warn!(tenant = %tenant.id, shard = %copy.shard, "a tenant is back at a former copy");
                 Ok(())
             }
@@ -243,7 +248,7 @@ impl<'a> Recovery<'a> {
             }
         }
         Hosts::of(self.node).reindex(&numbers).await?;
-        self.node.propose(TenantNumber::CLUSTER, &EndReindex(reindex)).await
+        self.node.propose_as_leader(TenantNumber::CLUSTER, &EndReindex(reindex)).await
     }
 
     /// Adds a tenant to the registry. Of two tenants with the same name, the operator has deleted the earlier one.
@@ -260,12 +265,12 @@ impl<'a> Recovery<'a> {
         for earlier in namesakes {
             self.unpublish(earlier).await?;
         }
-        self.node.propose(TenantNumber::CLUSTER, &IndexTenant(tenant)).await
+        self.node.propose_as_leader(TenantNumber::CLUSTER, &IndexTenant(tenant)).await
     }
 
     async fn unpublish(self, entry: TenantRegistryEntry) -> Result<(), RequestError> {
         let TenantRegistryEntry { id, slug, .. } = entry;
-        self.node.propose(TenantNumber::CLUSTER, &Unpublish { id, slug }).await.map(drop)
+        self.node.propose_as_leader(TenantNumber::CLUSTER, &Unpublish { id, slug }).await.map(drop)
     }
 }
 

@@ -16,7 +16,7 @@ mod link;
 pub(crate) mod log_pages;
 mod members;
 mod receiving_node;
-mod remote;
+pub(crate) mod remote;
 mod sessions;
 mod signing;
 

@@ -13,7 +13,6 @@ use janua_base::records::Records;
 use janua_engine::View;
 use janua_state::frame::command::{Outcome, Proposal, Rejection};
 use janua_state::frame::record::{self, Record};
-use janua_state::frame::residence::Residence;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -21,17 +20,16 @@ use super::CallError;
 use super::frame::Kind;
 use crate::admission::Ticket;
 use crate::error::RequestError;
-use crate::replica_reads::require_leader;
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
 use crate::shard::{ShardHandle, answers_for};
 
 /// Timeout for a leader's reply. Requests have their own deadlines, which may end the search
 /// earlier.
-const TIMEOUT: Duration = Duration::from_secs(15);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Delay between attempts.
-const PAUSE: Duration = Duration::from_millis(10);
+pub(crate) const PAUSE: Duration = Duration::from_millis(10);
 
 /// A proposal for the leader of a shard.
 type WriteRequest = (ShardId, Proposal, Ticket);
@@ -55,43 +53,6 @@ enum ReadReply {
 }
 
 impl LocalNode {
-    /// Proposes a command to its tenant's shard, on any node, and returns the outcome. If the
-    /// outcome is unknown, the command is proposed again; it must therefore be idempotent.
-    ///
-    /// Such calls are rare. The future is boxed, which keeps the futures of all other writes small.
-    pub fn write_anywhere(
-        self: &Arc<Self>,
-        proposal: Proposal,
-    ) -> BoxFuture<'_, Result<Outcome, RequestError>> {
-        let ticket = self.ticket(&proposal);
-        self.write_until_known(proposal, ticket)
-    }
-
-    /// Does the same with a ticket. It waits while the tenant is frozen, and follows it to another shard.
-    pub(crate) fn write_until_known(
-        &self,
-        proposal: Proposal,
-        ticket: Ticket,
-    ) -> BoxFuture<'_, Result<Outcome, RequestError>> {
-        Box::pin(self.follow_move(proposal.tenant, move |shard| {
-            let proposal = proposal.clone();
-            async move {
-                // A waiting write must not fill the log with rejected entries.
-                if shard.is_leader()
-                    && !Residence::load(&shard.follow()?, proposal.tenant)?.is_writable()
-                {
-                    return Err(Rejection::TenantMoving.into());
-                }
-                match self.write_to_leader(shard, &proposal, ticket).await? {
-                    Outcome { result: Err(Rejection::TenantMoving), .. } => {
-                        Err(Rejection::TenantMoving.into())
-                    }
-                    outcome => Ok(outcome),
-                }
-            }
-        }))
-    }
-
     /// Repeats work in the shard of a tenant while it fails because the tenant moves.
     async fn follow_move<'a, T, F: Future<Output = Result<T, RequestError>>>(
         &'a self,
@@ -106,32 +67,6 @@ impl LocalNode {
                 result => return result,
             }
             sleep(PAUSE).await;
-        }
-    }
-
-    /// Writes a proposal at the leader of a shard, until its outcome is known.
-    pub(crate) async fn write_to_leader(
-        &self,
-        shard: &ShardHandle,
-        proposal: &Proposal,
-        ticket: Ticket,
-    ) -> Result<Outcome, RequestError> {
-        require_leader()?;
-        let deadline = Instant::now() + TIMEOUT;
-        let mut contacted = BTreeSet::new();
-        loop {
-            let written = match self.find_leader_before(deadline, shard, &mut contacted).await? {
-                Leader::Local => self.write(shard, proposal.clone(), ticket).await,
-                Leader::Remote { node, .. } => {
-                    self.write_remotely(node, shard, proposal, ticket, deadline).await
-                }
-            };
-            match written {
-                Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. }) => {
-                    sleep(PAUSE).await
-                }
-                written => return written,
-            }
         }
     }
 
@@ -211,6 +146,9 @@ impl LocalNode {
         Box::pin(async move {
             // A node without peers reads from its own shard, which returns the exact error.
             if self.gateway.get().is_none() {
+                if shard.leadership().borrow().stopped {
+                    return Err(RequestError::unavailable("the shard has stopped"));
+                }
                 return Ok(Leader::Local);
             }
             let leader = timeout_at(deadline, self.find_leader(shard.id(), contacted, None)).await;
@@ -239,7 +177,8 @@ impl LocalNode {
         answer.map(|answer| answer.bytes)
     }
 
-    async fn write_remotely(
+    /// Sends a proposal to another node, once.
+    pub(crate) async fn write_remotely(
         &self,
         peer: u64,
         shard: &ShardHandle,

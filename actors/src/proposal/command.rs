@@ -21,7 +21,6 @@ pub(super) struct Request {
     pub(super) command: EncodedCommand,
     pub(super) secrets: Option<Secret>,
     pub(super) permit: Option<Permit>,
-    pub(super) on_any_leader: bool,
     pub(super) sender: Option<UserId>,
     /// The session that pays, although a server sends the command.
     pub(super) visitor: Option<(UserId, SessionId)>,
@@ -39,7 +38,6 @@ impl<R: Reply> PreparedCommand<R> {
             command,
             secrets: None,
             permit: None,
-            on_any_leader: false,
             sender: None,
             visitor: None,
             billing: Billing::Limited,
@@ -88,13 +86,6 @@ impl<R: Reply> PreparedCommand<R> {
     /// Attaches a permit, which is released after the proposal.
     pub fn with_permit(mut self, permit: Option<Permit>) -> Self {
         self.0.permit = permit;
-        self
-    }
-
-    /// The request cannot be repeated, because its body arrives once. The command is sent to the leader of the
-    /// shard, on whichever node that is.
-    pub fn on_any_leader(mut self) -> Self {
-        self.0.on_any_leader = true;
         self
     }
 }

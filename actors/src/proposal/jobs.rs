@@ -1,15 +1,11 @@
 //! The steps of background jobs. The sweeper of a shard's leader proposes them, and so does a request that waits for a job.
 
-use janua_base::ids::TenantNumber;
 use janua_base::payer::Payer;
 use janua_state::frame::command::EncodedCommand;
 use janua_state::frame::job::{Job, JobId, QueuedJob, RunJobs};
 use janua_state::identity::users::Erasure;
 
-use crate::admission::Ticket;
 use crate::error::RequestError;
-use crate::request::context::Context;
-use crate::request::run::Run;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::TenantRef;
@@ -25,12 +21,7 @@ impl LocalNode {
         let payer = payer.map_or(Payer::of_backend(tenant), |id| self.payer_of(tenant, id));
         // The queue belongs to the shard, and outlasts an erased tenant.
         let command = EncodedCommand::new(&RunJobs(jobs.to_vec()))?;
-        let proposal = self.proposal(TenantNumber::CLUSTER, &Context::system(), command);
-        let ticket = Ticket::admitted(payer);
-        let outcome = match Run::bound() {
-            Some(_) => self.write_to_leader(shard, &proposal, ticket).await?,
-            None => self.write(shard, proposal, ticket).await?,
-        };
+        let outcome = self.submit_as_leader(shard.into(), command, Some(payer)).await?;
         let completed: Vec<bool> = outcome.reply()?;
         let erased =
             jobs.iter().zip(completed).filter(|(job, is_done)| *is_done && job.id.is::<Erasure>());

@@ -8,8 +8,7 @@ mod batches;
 mod leader;
 pub(crate) mod scope;
 
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use janua_base::ids::{ShardId, TenantNumber};
@@ -17,8 +16,9 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::View;
 
 pub(crate) use self::batches::ReadBatches;
-use self::scope::Scope;
+use self::scope::Replica;
 pub use self::scope::{is_at_replica, leave_to_leader, require_leader};
+use crate::request::run::Run;
 use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
 
@@ -39,7 +39,7 @@ pub struct ReadIndex {
 pub struct ReplicaRead<'a> {
     node: &'a Arc<LocalNode>,
     shard: &'a ShardHandle,
-    scope: Scope,
+    run: Run,
     /// Position that the reads include.
     position: u64,
 }
@@ -50,10 +50,9 @@ impl Runtime {
         let node = self.node();
         let shard = node.shards.get(shard).filter(|shard| shard.can_serve_as_replica())?;
         let position = shard.applied_position();
-        let records = shard.follow().ok()?;
-        let scope =
-            Scope { shard: shard.id(), records, leader_time: None, needs_leader: Arc::default() };
-        Some(ReplicaRead { node, shard, scope, position })
+        let first = shard.follow().ok()?;
+        let replica = Replica { shard: shard.id(), first, confirmed: OnceLock::new() };
+        Some(ReplicaRead { node, shard, run: Run::at_replica(node.clone(), replica), position })
     }
 }
 
@@ -75,12 +74,12 @@ impl ReplicaRead<'_> {
 
     /// Runs use cases on the replica. They cannot write.
     pub fn scope<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
-        self.scope.clone().enter(work)
+        self.run.scope(work)
     }
 
     /// True if the use cases so far have needed the leader. Their results are then void.
     pub fn needs_leader(&self) -> bool {
-        self.scope.needs_leader.load(Ordering::Acquire)
+        self.run.missed_leader().is_some()
     }
 
     /// Requests the commit position. The leader passes the count to its rate limits, and notes the use of its tenant.
@@ -95,8 +94,8 @@ impl ReplicaRead<'_> {
 
     /// Waits until the replica has applied the commit position, and adopts the leader's time.
     pub async fn catch_up(&mut self, index: &ReadIndex) -> Option<()> {
-        self.scope.records = self.shard.read_at(index.position).await.ok()?;
-        self.scope.leader_time = Some(index.time);
+        let records = self.shard.read_at(index.position).await.ok()?;
+        self.run.replica()?.confirmed.set((records, index.time)).ok()?;
         self.position = index.position;
         Some(())
     }

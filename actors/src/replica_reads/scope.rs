@@ -1,80 +1,70 @@
-//! Scope of a read at a replica. It is stored in the task's context, so that use cases need no
-//! parameter for it. Within it, the shard returns the records of the replica, the clock returns the leader's
-//! time, and activity is reported to the leader.
+//! A read at a replica, as its use cases see it. It is a part of the request's run, so that they need no parameter for it:
+//! the shard returns the records of the replica, the clock returns the leader's time, and activity is reported to the leader.
 //!
-//! Invariant: each proposal, and each use of the leader's memory, marks the scope, and a marked request is
-//! forwarded to the leader. Returning an error is not enough: a handler may ignore the failure of a
-//! best-effort write, and that write would then never happen.
+//! A proposal, a call to another system and a counter make the run miss the leader, and the replica then forwards the
+//! request. Only other state in the leader's memory needs [`require_leader`].
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::OnceLock;
 
 use janua_base::dependencies;
 use janua_base::ids::ShardId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::View;
 use janua_services::clock::{Clock, SharedClock};
+use janua_services::effects;
 use janua_state::identity::users::Activity;
 
 use crate::error::{NotLeader, RequestError};
+use crate::request::run::Run;
 use crate::tenant::TenantRef;
 
-tokio::task_local! {
-    static SCOPE: Scope;
-}
-
 /// Records and time of a request that a replica serves.
-#[derive(Clone)]
-pub(super) struct Scope {
+pub(crate) struct Replica {
     pub shard: ShardId,
-    pub records: View,
-    /// `None` until the replica has reached the commit position.
-    pub leader_time: Option<Timestamp>,
-    pub needs_leader: Arc<AtomicBool>,
-}
-
-impl Scope {
-    pub fn enter<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
-        SCOPE.scope(self, work)
-    }
+    /// The records at the start of the request.
+    pub(super) first: View,
+    /// The records at the commit position and the leader's time, once the replica has reached that position.
+    pub(super) confirmed: OnceLock<(View, Timestamp)>,
 }
 
 /// True if a replica serves the current request.
 pub fn is_at_replica() -> bool {
-    SCOPE.try_with(|_| ()).is_ok()
+    Run::read_replica(|_| Some(())).is_some()
 }
 
-/// Leaves the current request to the leader, if a replica serves it. Call it before work that the leader would repeat, or
-/// that only the leader can do.
+/// Leaves the current request to the leader, if a replica serves it. Call it before a use of the leader's memory.
 ///
 /// # Errors
 /// `NotLeader` at a replica.
 pub fn require_leader() -> Result<(), RequestError> {
+    let Some(shard) = Run::read_replica(|replica| Some(replica.shard)) else { return Ok(()) };
     leave_to_leader();
-    let shard = SCOPE.try_with(|scope| scope.shard);
-    shard.map_or(Ok(()), |shard| Err(RequestError::NotLeader(NotLeader::to(shard))))
+    Err(RequestError::NotLeader(NotLeader::to(shard)))
 }
 
 /// Like [`require_leader`], for a function that cannot fail. The replica discards its result.
 pub fn leave_to_leader() {
-    SCOPE.try_with(|scope| scope.needs_leader.store(true, Ordering::Release)).ok();
+    effects::require_leader().ok();
 }
 
 /// True if the replica of this shard serves the current request.
 pub(crate) fn covers(shard: ShardId) -> bool {
-    SCOPE.try_with(|scope| scope.shard == shard).unwrap_or(false)
+    Run::read_replica(|replica| Some(replica.shard)) == Some(shard)
 }
 
 /// The records of the replica of this shard, if it serves the current request.
 pub(crate) fn records_of(shard: ShardId) -> Option<View> {
-    SCOPE.try_with(|scope| (scope.shard == shard).then(|| scope.records.clone())).ok()?
+    Run::read_replica(|replica| {
+        let records = replica.confirmed.get().map_or(&replica.first, |(records, _)| records);
+        (replica.shard == shard).then(|| records.clone())
+    })
 }
 
 fn leader_time() -> Option<Timestamp> {
-    SCOPE.try_with(|scope| scope.leader_time).ok()?
+    Run::read_replica(|replica| replica.confirmed.get().map(|(_, time)| *time))
 }
 
-/// Clock of the use cases: the leader's time within a scope, otherwise that of this node. It stands still
+/// Clock of the use cases: the leader's time at a replica, otherwise that of this node. It stands still
 /// while dependencies are recorded.
 pub(crate) struct ScopedClock(pub SharedClock);
 

@@ -188,7 +188,9 @@ impl KeyUses {
                 continue;
             }
             for some in keys.chunks(KEYS_PER_COMMAND) {
-                if let Err(error) = node.propose(tenant, &RecordUse { keys: some.to_vec() }).await {
+                if let Err(error) =
+                    node.propose_as_leader(tenant, &RecordUse { keys: some.to_vec() }).await
+                {
                     tracing::debug!(%error, "uses of keys were not recorded");
                 }
             }

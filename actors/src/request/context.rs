@@ -38,7 +38,7 @@ pub struct Context {
     pub proof_of_work: Option<String>,
     /// Identifies the request within the cluster, if nodes may retry it.
     pub operation: Option<Operation>,
-    /// The run of a request that must take effect once. Each command carries its id, also that of a step.
+    /// The run of the request. Each command with this context is one of its effects.
     pub run: Option<Run>,
     /// Set for a login on a hosted page.
     pub hosted_login: Option<HostedLogin>,
@@ -48,6 +48,8 @@ pub struct Context {
     pub account_proof: AccountProof,
     /// True for a revocation beyond its rate limit. Its command enters the log only if it has an effect.
     pub exceeds_rate_limit: bool,
+    /// True if neither a full queue nor a budget refuses a command.
+    pub is_admitted: bool,
 }
 
 /// A login whose session stays in the browser.
@@ -131,12 +133,20 @@ impl Context {
             device_token: None,
             account_proof: AccountProof::default(),
             exceeds_rate_limit: false,
+            is_admitted: false,
         }
     }
 
-    /// Counts a call to another system, before it starts. Fails if an earlier attempt of the request may have made it.
+    /// Counts a call to another system, before it starts. Fails if an earlier attempt of the request may have made it, or if
+    /// the request starts again at the leader.
     pub fn begin_call(&self) -> Result<(), RequestError> {
         self.run.as_ref().map_or(Ok(()), Run::begin_effect)
+    }
+
+    /// Returns a digest that identifies the request, if it may be repeated.
+    pub fn request_digest(&self) -> Option<[u8; 32]> {
+        let of_client = self.idempotency.as_ref().map(ClientIdempotencyKey::digest);
+        of_client.or(self.operation.map(Operation::key))
     }
 
     /// Returns the organization in which the request acts.
@@ -181,6 +191,11 @@ impl Context {
         let mut context = self.clone();
         context.authorization.organization = Some(organization);
         context
+    }
+
+    /// Returns the same request for a command that completes work which the limits have already admitted.
+    pub fn admitted(&self) -> Self {
+        Self { is_admitted: true, ..self.clone() }
     }
 
     /// Returns the same request for a command whose outcome is not that of the request. A client that repeats the request

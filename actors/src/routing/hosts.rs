@@ -124,9 +124,7 @@ impl<'a> Hosts<'a> {
         if let Some(former) = self.find_conflict(&host).await?.filter(|known| known.is_former) {
             self.remove_from_tenant(&former).await?;
         }
-        self.node
-            .propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &ClaimHost(host))
-            .await
+        self.node.propose_to(TenantNumber::CLUSTER, &Context::system(), &ClaimHost(host)).await
     }
 
     /// Removes a host from the records of its tenant.
@@ -146,12 +144,12 @@ impl<'a> Hosts<'a> {
             removal.address = Some(PublicAddress::default());
             removal.paths.push("publicUrl".into());
         }
-        node.propose_anywhere(number, &Context::system(), &removal).await
+        node.propose_to(number, &Context::system(), &removal).await
     }
 
     /// Ends a change of a tenant's host. When it returns, all nodes use the new one.
     pub async fn release(self, former: &ReleaseHosts) -> Result<(), RequestError> {
-        self.node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), former).await?;
+        self.node.propose_to(TenantNumber::CLUSTER, &Context::system(), former).await?;
         if self.has_peers() {
             sleep(LEASE).await;
         }

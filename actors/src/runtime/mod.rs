@@ -121,6 +121,8 @@ pub struct LocalNode {
     pub(crate) active_moves: ActiveMoves,
     pub(crate) session_actors: SessionActors,
     pub(crate) runs: Runs,
+    /// The setting `http.request_timeout`.
+    pub(crate) request_timeout: Duration,
     runtime: OnceLock<Weak<Inner>>,
     pub(crate) scans: Scans,
     /// The pool that decodes large bodies of requests.
@@ -286,6 +288,7 @@ impl Runtime {
             active_moves: ActiveMoves::default(),
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
             runs: Runs::default(),
+            request_timeout: options.request_timeout,
             runtime: OnceLock::new(),
             scans: Scans::new("scans"),
             large_bodies: Scans::new("large_bodies"),

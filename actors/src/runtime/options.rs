@@ -49,6 +49,8 @@ pub struct Options {
     pub signing_key_ttl: Duration,
     /// Maximum age of a login that permits changes of login methods without a password.
     pub fresh_for: Duration,
+    /// Maximum duration of a request.
+    pub request_timeout: Duration,
     /// Base URL of the breached password service, without a trailing slash.
     pub breaches: String,
     /// The addresses that the URLs of tenants may reach, and the proxy.
@@ -93,6 +95,7 @@ impl Default for Options {
             token_cache_bytes: 8 * 1024 * 1024,
             signing_key_ttl: Duration::from_secs(90 * 24 * 3600),
             fresh_for: Duration::from_secs(600),
+            request_timeout: Duration::from_secs(15),
             breaches: "https://api.pwnedpasswords.com/range".into(),
             outbound: OutboundSettings::default(),
             phone_rate: Rate::new(5, Duration::from_secs(3600)),

@@ -15,7 +15,6 @@ use janua_state::identity::sessions::{Claims, LogOut, Session, TokenUse};
 use super::Usage;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
-use crate::replica_reads::require_leader;
 use crate::request::context::Context;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
@@ -57,7 +56,6 @@ impl TenantRef {
         let stored = self.view(&self.read().await?).session_of_token(&token)?;
         if stored.token_use(&token, None, now) == TokenUse::Reused {
             // A server may only check for an hour, while a thief refreshes. A logout with this token records the reuse.
-            require_leader()?;
             let log_out = async {
                 Ok(PreparedCommand::new(&LogOut { token: Some(token) })?.sent_by(token.user))
             };

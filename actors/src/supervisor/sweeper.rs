@@ -21,6 +21,7 @@ use janua_state::frame::{capability, expiry, job, record};
 use janua_state::identity::tenants::Suspension;
 
 use crate::error::RequestError;
+use crate::gateway::remote;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::erasure;
@@ -76,6 +77,9 @@ impl Sweeper {
         shard: &ShardHandle,
         settled: Timestamp,
     ) -> Result<(), RequestError> {
+        // Invariant: a claim remains while an earlier attempt of its request may send a command. `apply` lets it expire
+        // after a minute, because it reads no setting.
+        let claim_extension = (self.node.request_timeout + remote::TIMEOUT).saturating_sub(RETRIES);
         let begun = Instant::now();
         while begun.elapsed() < TURN {
             // A linearizable read would keep the shard from becoming idle.
@@ -87,7 +91,8 @@ impl Sweeper {
                 || self.node.clock.has_jumped()
                 || ShardTime::load(&records)?.now > now.after(MAX_STEP);
             let is_kept = |kind: u16, at: Timestamp| {
-                ([RecordedOutcome::KIND, LatestAttempt::KIND].contains(&kind) && at > settled)
+                (kind == RecordedOutcome::KIND && at > settled)
+                    || (kind == LatestAttempt::KIND && at.after(claim_extension) > settled)
                     || (keeps_lasting && self.lasting_kinds.contains(&kind))
             };
             let entries = expiry::due_entries(&records, now, AT_ONCE, is_kept)?;
@@ -117,7 +122,7 @@ impl Sweeper {
                 }
             }
             let remove = RemoveExpired { entries };
-            let removed = self.node.propose_to_shard(shard, &remove).await?;
+            let removed = self.node.propose_as_leader(shard, &remove).await?;
             // The command may end early. The remaining timers stay due.
             for (_, job) in jobs.into_iter().filter(|(index, _)| *index < removed.len()) {
                 task::named("timer job").spawn(job).detach();
@@ -179,7 +184,42 @@ impl ClockJumpDetector {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use janua_base::ids::TenantNumber;
+    use janua_base::node_clock::NodeClock;
+    use janua_services::clock::SystemClock;
+    use janua_state::frame::attempt::{Attempt, ClaimRequest};
+    use janua_state::frame::command::Rejection;
+
     use super::*;
+    use crate::cluster::bootstrap::Bootstrap;
+    use crate::fixture::start_runtime_with;
+    use crate::runtime::Options;
+
+    #[tokio::test]
+    async fn a_claim_refuses_an_earlier_attempt_until_the_request_timeout_has_passed() {
+        static MINUTES: AtomicU64 = AtomicU64::new(0);
+        let uptime = || Duration::from_mins(MINUTES.load(Ordering::Relaxed));
+        let time = move || Timestamp::from_unix_ms(1_736_937_000_000).after(uptime());
+        let clock = SystemClock::new(NodeClock::with_uptime(Arc::new(time), Arc::new(uptime)));
+        let options = Options { request_timeout: Duration::from_mins(10), ..Options::default() };
+        let directory = tempfile::tempdir().expect("a directory");
+        let runtime = start_runtime_with(directory.path(), clock, options).await;
+        runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
+        let node = runtime.node();
+        let claim_at = async |minute, number| {
+            MINUTES.store(minute, Ordering::Relaxed);
+            let shard = node.shards.of(TenantNumber::DEFAULT);
+            let sweeper = Sweeper::new(node.clone());
+            sweeper.sweep_shard(shard, node.clock.now()).await.expect("a sweep");
+            let claim = ClaimRequest(Attempt { request: [7; 32], number });
+            node.propose_as_leader(TenantNumber::DEFAULT, &claim).await
+        };
+        assert_eq!(claim_at(0, 1).await, Ok(false));
+        assert_eq!(claim_at(10, 0).await, Err(Rejection::RequestRestarted.into()));
+        assert_eq!(claim_at(11, 0).await, Ok(false), "the claim is removed");
+    }
 
     #[test]
     fn a_clock_jump_counts_only_after_all_retries() {

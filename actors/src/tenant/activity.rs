@@ -53,7 +53,7 @@ impl ActivityBuffer {
             for some in activity.chunks(AT_ONCE).take_while(|_| node.shards.of(tenant).is_leader())
             {
                 let command = RecordActivity { activity: some.to_vec() };
-                if let Err(error) = node.propose(tenant, &command).await {
+                if let Err(error) = node.propose_as_leader(tenant, &command).await {
                     tracing::debug!(%error, "the last activity of sessions was not recorded");
                 }
             }

@@ -57,8 +57,7 @@ pub(crate) async fn purge(node: Arc<LocalNode>, number: TenantNumber) {
         let Some(Tenant { id, slug, .. }) = view.tenant()?.filter(|_| is_due) else {
             return Ok(());
         };
-        node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &Unpublish { id, slug })
-            .await?;
+        node.propose_to(TenantNumber::CLUSTER, &Context::system(), &Unpublish { id, slug }).await?;
         node.runtime().inspect(|runtime| runtime.forget_tenant(number));
         remove(&node, number).await
     };
@@ -97,7 +96,7 @@ pub async fn remove_part(
     }
     let cluster = TenantNumber::CLUSTER;
     let context = Context::system();
-    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number, generation })
+    node.propose_to(cluster, &context, &RemoveIncomplete { number, generation })
         .await
         .map(|()| true)
 }
@@ -124,7 +123,7 @@ async fn erase_part(
 ) -> Result<bool, RequestError> {
     let erase = Erase { max: AT_ONCE, generation };
     for _ in 0..STEPS_IN_REQUEST {
-        if node.propose_anywhere(number, &Context::system(), &erase).await? < AT_ONCE {
+        if node.propose_to(number, &Context::system(), &erase).await? < AT_ONCE {
             return Ok(true);
         }
     }

@@ -302,7 +302,7 @@ async fn log_out(
             if let Err(RequestError::Rejected(Rejection::SessionRevoked, _)) = &caller
                 && call.tenant()?.is_repeated(&call.context()).await?
             {
-                call.context().run.inspect(Run::note_recorded_outcome);
+                call.context().run.inspect(Run::mark_decided);
                 return Ok(LOGGED_OUT);
             }
             let caller =

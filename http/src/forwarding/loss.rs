@@ -1,12 +1,7 @@
-//! A fault for `tests/long/lost-responses`: a debug build with the variable `LOSE_FORWARDED_RESPONSES` drops the first
-//! reply to each request. A relay between the nodes cannot do that, because their connection is encrypted.
-
-use std::sync::LazyLock;
+//! The loss of forwarded responses, for `tests/long/lost-responses`.
 
 use janua_actors::gateway::{CallError, CallReply};
-
-static IS_ENABLED: LazyLock<bool> =
-    LazyLock::new(|| std::env::var_os("LOSE_FORWARDED_RESPONSES").is_some());
+use janua_actors::proposal::loss;
 
 /// The state of the fault for one request.
 #[derive(Default)]
@@ -17,7 +12,7 @@ pub(super) struct SimulatedLoss {
 impl SimulatedLoss {
     /// Returns the reply, or the error of a broken connection.
     pub fn apply(&mut self, reply: Result<CallReply, CallError>) -> Result<CallReply, CallError> {
-        if cfg!(debug_assertions) && *IS_ENABLED && reply.is_ok() && !self.has_happened {
+        if loss::is_simulated() && reply.is_ok() && !self.has_happened {
             self.has_happened = true;
             return Err(CallError::Unknown);
         }

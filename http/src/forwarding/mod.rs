@@ -6,7 +6,7 @@
 //!
 //! Decision: an endpoint does not declare its shard, because the tenant is often known only after
 //! authentication. The runtime returns an error if another node leads the tenant, and the whole request then
-//! runs again there. After its first write, a request stays on its node, or it would take effect twice
+//! runs again there. After its first effect, a request stays on its node, or it would take effect twice
 //! (`steps::once`). That node keeps the response for a short time, in case a connection loses it (`kept`).
 //!
 //! Decision: a forwarded request is never forwarded again, so nodes that disagree about the leader cannot
@@ -28,7 +28,6 @@ use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::Method;
 use janua_actors::error::NotLeader;
 use janua_actors::gateway::{CallError, CallReply, Gateway};
 use janua_actors::request::context::Operation;
@@ -46,7 +45,7 @@ use crate::request::body::{OutgoingBody, RequestBody, Stream};
 use crate::response::output::Response;
 use crate::steps::body::peek;
 use crate::steps::finish::{self, Target};
-use crate::steps::{Answer, Incoming, Progress, cors, idempotency};
+use crate::steps::{Answer, Incoming, Progress, cors};
 use crate::streams::event_stream;
 
 pub(crate) use worker::ForwardedRequestHandler;
@@ -165,9 +164,6 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
         let mut pause = Duration::ZERO;
         let answered = loop {
             if let RetryReason::OutcomeUnknown(_) = retry.reason {
-                if !self.can_retry() {
-                    break Err(Error::outcome_unknown());
-                }
                 if self.idempotent() {
                     self.deadline = self.deadline.min(self.started + REPEATS_FOR);
                 }
@@ -176,6 +172,10 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             let outcome_unknown = self.progress.attempt > 0;
             if outcome_unknown && self.runs_once() {
                 self.deadline = self.deadline.min(self.started + RESTARTS_FOR);
+            }
+            // A node without peers stores nothing by which a second attempt could find the first.
+            if outcome_unknown && self.request.head.operation.is_none() {
+                break Err(Error::outcome_unknown());
             }
             // Attempts with the same number could not end each other.
             if self.progress.attempt == u8::MAX {
@@ -187,7 +187,9 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             match self.retry(&retry, pause).await {
                 Ok(response) => break Ok(response),
                 Err(AttemptError::Retry(next)) => retry = next,
-                Err(_) if outcome_unknown && self.changes() => break Err(Error::outcome_unknown()),
+                Err(_) if outcome_unknown && (self.runs_once() || self.idempotent()) => {
+                    break Err(Error::outcome_unknown());
+                }
                 Err(AttemptError::Failed(error)) => break Err(error),
             }
             metrics::counter!("janua_forwarding_retries_total").increment(1);
@@ -335,33 +337,10 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
             Err(CallError::Unreachable) => {
                 retry(RetryReason::NotLeader(NotLeader::to(shard)), None)
             }
-            Err(CallError::Unknown) | Ok(Some(Reply::NotKept)) if !self.changes() => {
-                retry(RetryReason::NotLeader(NotLeader::to(shard)), None)
-            }
             Err(CallError::Unknown) | Ok(Some(Reply::NotKept)) => {
                 retry(RetryReason::OutcomeUnknown(shard), None)
             }
         }
-    }
-
-    /// True if a request with an unknown outcome may be retried. This requires one of three
-    /// properties:
-    ///
-    /// - It changes nothing.
-    /// - It is idempotent.
-    /// - Its operation id or idempotency key identifies the retry.
-    fn can_retry(&self) -> bool {
-        let alone = self.app.runtime().map_or(true, |runtime| runtime.gateway().is_none());
-        let has_key = self.request.head.method == Method::POST
-            && idempotency::is_given(&self.request.head.headers);
-        let once = self.request.head.operation.is_some() || has_key || self.idempotent();
-        !alone && (once || !self.changes())
-    }
-
-    /// True if the request may change data.
-    fn changes(&self) -> bool {
-        let by_method = !self.request.head.method.is_safe();
-        self.target.endpoint.map_or(by_method, Endpoint::changes)
     }
 
     fn idempotent(&self) -> bool {

@@ -17,7 +17,7 @@
 //!
 //! Any step may find that another node leads the shard that it needs. A read then makes a second attempt on this node's
 //! replica. Any other request is forwarded as a whole, and the leader makes its own attempt. Only `Progress` travels with
-//! it, so that the request is counted once. After its first write, a request stays on its node (`once`).
+//! it, so that the request is counted once. After its first effect, a request stays on its node (`once`).
 
 mod arrival;
 mod departure;
@@ -32,7 +32,6 @@ use bytes::Bytes;
 use futures::FutureExt;
 use http::Request;
 use hyper::body::Body;
-use janua_actors::request::run::Run;
 use janua_base::task::panic_text;
 use janua_services::trace::{self, TraceContext};
 use tokio::time::Instant;
@@ -108,7 +107,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
     let endpoint = route.endpoint;
     // Unlike `progress`, these stay on this node.
     let mut findings = Findings::default();
-    let run = once::run_of(&route, progress);
+    let mut run = None;
     let mut result = {
         let steps = pin!(async {
             // A repeated token check is answered from the cache, and only counted.
@@ -116,17 +115,21 @@ pub(crate) async fn attempt<'a, B: Stream>(
             if let Some(cached) = cache::find(app, key, &mut findings).await? {
                 return count::take_for_answer(app, endpoint, &cached, progress).map(|()| cached);
             }
+            run = once::run_of(&route, progress);
             let uncached = Box::pin(async {
-                body::keep_form(request, endpoint, body).await;
-                // A failed authentication is counted too, so the next step reports it.
-                let identified = identify::caller(route, body, progress).await;
-                let counted = count::take(identified, body, progress, &mut findings).await?;
-                let authorized = match access::check(counted, progress).await? {
-                    Decision::Granted(authorized) => authorized,
-                    Decision::AtOtherHost(redirect) => return Ok(redirect.into()),
-                };
-                let ready = body::read(authorized, body, &findings).await?;
-                handler::run(ready, body, progress, &mut findings).await
+                let steps = pin!(async {
+                    body::keep_form(request, endpoint, body).await;
+                    // A failed authentication is counted too, so the next step reports it.
+                    let identified = identify::caller(route, body, progress).await;
+                    let counted = count::take(identified, body, progress, &mut findings).await?;
+                    let authorized = match access::check(counted, progress).await? {
+                        Decision::Granted(authorized) => authorized,
+                        Decision::AtOtherHost(redirect) => return Ok(redirect.into()),
+                    };
+                    let ready = body::read(authorized, body, &findings).await?;
+                    handler::run(ready, body, progress, &mut findings).await
+                });
+                once::execute(run.as_ref(), deadline, steps).await
             });
             let (answer, dependencies) = cache::record(app, key, uncached).await?;
             // Counts only a request whose handler had to find the party that pays.
@@ -134,27 +137,22 @@ pub(crate) async fn attempt<'a, B: Stream>(
             cache::store(app, key, &answer, dependencies);
             Ok(answer)
         });
-        guard(request, run.as_ref(), deadline, steps).await
+        guard(request, deadline, steps).await
     };
     if let Some(run) = &run {
-        result = once::check(run, result, progress);
+        result = once::check(run, endpoint, result, progress);
     }
     finish::respond(request, Some(endpoint), result, progress, findings).await
 }
 
-/// Runs the steps within the trace and the run of their request, and converts a timeout or a panic into an error.
+/// Runs the steps within the trace of their request, and converts a timeout or a panic into an error.
 ///
 /// The caller pins the steps, because each wrapper here would otherwise contain a copy of their large future.
 async fn guard(
     request: &Incoming<'_>,
-    run: Option<&Run>,
     deadline: Instant,
     steps: impl Future<Output = Result<Answer, Error>> + Unpin,
 ) -> Result<Answer, Error> {
-    let steps = match run {
-        Some(run) => Box::pin(run.execute(deadline, steps)).left_future(),
-        None => steps.right_future(),
-    };
     let traced = trace::scope(TraceContext::of(&request.head.headers), steps);
     match tokio::time::timeout_at(deadline, AssertUnwindSafe(traced).catch_unwind()).await {
         Ok(Ok(result)) => result,

@@ -23,6 +23,9 @@ pub(crate) async fn run<B: Stream>(
     progress: &mut Progress,
     findings: &mut Findings,
 ) -> Result<Answer, Error> {
+    if let Some(run) = &call.run {
+        run.begin_handler().await?;
+    }
     progress.is_admitted = true;
     findings.is_final = true;
     let mut response = if endpoint.takes_lines {

@@ -1,26 +1,41 @@
-//! The rule that a request takes effect once, and that its answer is true. It surrounds the steps of each request that
-//! changes something in a cluster. A single node never starts a request again.
+//! The run of a request, and the rule that its answer is true. It surrounds all steps that the cache does not replace.
 
 use janua_actors::error::RequestError;
 use janua_actors::replica_reads::is_at_replica;
 use janua_actors::request::run::Run;
+use tokio::time::Instant;
 
 use super::route::Route;
 use super::{Answer, Progress};
+use crate::endpoint::Endpoint;
 use crate::error::{Code, Error};
 
-/// Returns the run of a request that must not simply start again.
+/// Creates the run of an attempt. Returns `None` at a replica, whose read has one, and while the node starts.
 pub(crate) fn run_of(
     Route { request, endpoint, .. }: &Route<'_>,
     progress: &Progress,
 ) -> Option<Run> {
-    let operation = request.head.operation.filter(|_| endpoint.runs_once() && !is_at_replica())?;
-    Some(Run::new(request.app.runtime().ok()?.node().clone(), operation, progress.attempt))
+    let node = request.app.runtime().ok().filter(|_| !is_at_replica())?.node().clone();
+    let operation = request.head.operation.filter(|_| endpoint.runs_once());
+    Some(Run::new(node, operation, progress.attempt))
 }
 
-/// Returns the result of a run, unless an earlier attempt may have made it false.
+/// Runs the steps within their run.
+pub(crate) async fn execute<T>(
+    run: Option<&Run>,
+    deadline: Instant,
+    steps: impl Future<Output = T> + Unpin,
+) -> T {
+    match run {
+        Some(run) => run.execute(deadline, steps).await,
+        None => steps.await,
+    }
+}
+
+/// Returns the result of a run, unless it has missed the leader, or an earlier attempt may have made it false.
 pub(crate) fn check(
     run: &Run,
+    endpoint: &Endpoint,
     result: Result<Answer, Error>,
     progress: &mut Progress,
 ) -> Result<Answer, Error> {
@@ -28,7 +43,7 @@ pub(crate) fn check(
         Ok(answer) => answer.response.status(),
         Err(error) if error.retry_reason().is_some() => {
             // The run needs a shard of which this node has no replica. The next one must expect its writes.
-            if run.has_effects() {
+            if endpoint.runs_once() && run.has_effects() {
                 progress.start_next_attempt();
             }
             return result;
@@ -38,17 +53,18 @@ pub(crate) fn check(
     if let Some(leader) = run.missed_leader() {
         return Err(RequestError::NotLeader(leader).into());
     }
-    let is_true = if run.is_replay() {
-        run.has_recorded_outcome()
-    } else {
-        // A claim does not cover the registry of tenants. A second deletion of a tenant, for example, finds nothing.
-        let is_decided = run.has_effects() || run.has_recorded_outcome();
-        progress.attempt == 0 || is_decided || !status.is_client_error()
-    };
-    let has_written = run.has_effects() || run.is_replay();
+    if !endpoint.runs_once() {
+        return result;
+    }
+    // A claim does not cover the registry of tenants. A second deletion of a tenant, for example, finds nothing.
+    let is_true =
+        progress.attempt == 0 || run.is_decided() || !(run.is_replay() || status.is_client_error());
     match result {
         _ if !is_true => Err(Error::outcome_unknown()),
-        Err(error) if has_written && error.code() == Code::ServiceUnavailable => {
+        Err(error)
+            if error.code() == Code::ServiceUnavailable
+                && (run.has_effects() || run.is_replay()) =>
+        {
             Err(error.with_unknown_outcome())
         }
         result => result,

@@ -122,6 +122,7 @@ pub fn actor_options(config: &Config, hooks: Handlers) -> Result<Actors, Error> 
         watched_sessions: saturate(config.sessions.watched),
         token_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 8).unwrap_or(usize::MAX),
         fresh_for: config.sessions.fresh.0,
+        request_timeout: config.http.request_timeout.0,
         outbound: outbound(config)?,
         phone_rate: config.limits.phone_verification,
         default_storage_quota: config.tenancy.default_storage_quota.map(|bytes| bytes.0),

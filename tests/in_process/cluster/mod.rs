@@ -2,6 +2,7 @@
 //! run while leadership moves and while a node starts.
 
 mod once;
+mod runs;
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -101,7 +102,7 @@ impl Member {
         let mut settings = Settings { node_name: format!("node-{id}"), ..Settings::default() };
         (settings.rates.authentication, settings.rates.api) = (Rate::OFF, Rate::OFF);
         let mut capabilities = janua::endpoints();
-        capabilities.push(Capability::new(once::endpoints()));
+        capabilities.extend([once::endpoints(), runs::endpoints()].map(Capability::new));
         let app = App::new(settings, Services { clock, ..services() }, capabilities).unwrap();
         let faults = once::Faults::of(&app);
         Self { app, shards, runtime, address, faults, _directory: directory }

@@ -15,6 +15,7 @@ use janua_http::server::forwarded_requests;
 use janua_services::effects;
 use janua_state::identity::tenants::RecordExport;
 use janua_state::identity::users::RecordActivity;
+use janua_tests::visitor::FORM_TOKEN;
 use tokio::sync::Semaphore;
 
 use super::*;
@@ -190,6 +191,35 @@ async fn a_page_says_that_an_action_with_an_unknown_outcome_may_have_succeeded()
     assert!(String::from_utf8_lossy(&page.body).contains("it may have succeeded"), "{page:?}");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_crash_after_the_code_of_a_pushed_request_does_not_make_that_request_invalid() {
+    let client = Client::new(Fault::CrashAfter).await;
+    let [leader, follower, _] = &client.0.members;
+    client.register("ada@example.com").await;
+    let back = "https://app.example/back";
+    let notes = json!({ "name": "Notes", "redirectUris": [back], "firstParty": true, "requireVerifiedEmail": false });
+    let notes = data(201, client.as_backend(Method::POST, "/clients", notes).await);
+    let [id, secret] = ["id", "secret"].map(|name| notes[name].as_str().unwrap());
+    let submit = async |path: &str, fields: String| {
+        let form = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
+        send(&leader.app, form.header("cookie", "janua-form=f"), &fields).await
+    };
+    let fields = format!("formToken={FORM_TOKEN}&email=ada@example.com&password={PASSWORD}");
+    let signed_in = submit("/ui/sign-in", fields).await;
+    let cookie = signed_in.header("set-cookie").split(';').next().unwrap();
+    let fields =
+        format!("client_id={id}&client_secret={secret}&response_type=code&redirect_uri={back}");
+    let pushed = submit("/tenants/default/oauth/par", fields).await.json();
+    let uri = pushed["request_uri"].as_str().unwrap();
+
+    *leader.faults.next.lock().unwrap() = Some(Fault::CrashAfter);
+    let url = format!("/tenants/default/oauth/authorize?client_id={id}&request_uri={uri}");
+    let navigation = Request::get(url).header("cookie", cookie).header("accept", "text/html");
+    let page = send(&follower.app, navigation, "").await;
+    assert_eq!(page.status, 503, "{page:?}");
+    assert!(String::from_utf8_lossy(&page.body).contains("it may have succeeded"), "{page:?}");
+}
+
 /// The calls to a slow provider that have started, and the permissions for them to end.
 static CALLS: Semaphore = Semaphore::const_new(0);
 static RESPONSES: Semaphore = Semaphore::const_new(0);
@@ -212,13 +242,17 @@ async fn callback(call: Call, _: Empty) -> Result<Done, Error> {
 /// The same for the handler that catches errors.
 static STARTS: Semaphore = Semaphore::const_new(0);
 static WRITES: Semaphore = Semaphore::const_new(0);
+static LATER_CALLS: AtomicUsize = AtomicUsize::new(0);
 
-/// Reports a failed write in its response, as a page does that invites several people.
+/// Reports a failed write in its response, as a page does that invites several people. It then calls another system.
 async fn catch_error(call: Call, _: Empty) -> Result<Done, Error> {
     STARTS.add_permits(1);
     drop(WRITES.acquire().await);
     let activity = RecordActivity { activity: Vec::new() };
     let written = call.tenant()?.propose(&call.context(), activity).await;
+    if effects::begin_call().is_ok() {
+        LATER_CALLS.fetch_add(1, Ordering::Relaxed);
+    }
     Ok(Done(if written.is_ok() { "written" } else { "failed" }))
 }
 
@@ -230,7 +264,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_first_write_reaches_the_new_leader_although_its_handler_catches_errors() {
+async fn a_first_write_reaches_the_new_leader_although_its_handler_ignores_the_error_and_continues()
+{
     let cluster = Cluster::new().await;
     cluster.members[2].open(&cluster.nodes).await;
     let leader = cluster.leader(SHARD).await;
@@ -245,6 +280,7 @@ async fn a_first_write_reaches_the_new_leader_although_its_handler_catches_error
     };
     let (answer, ()) = tokio::join!(post(&former.app, "/auth/catch", json!({})), moving);
     assert_eq!(answer.json()["message"], "written", "{answer:?}");
+    assert_eq!(LATER_CALLS.load(Ordering::Relaxed), 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -56,7 +56,7 @@ enum AttemptResult {
     Wrong { rejection: RequestError, delay: Duration },
 }
 
-impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
+impl<C: Command + Clone + Send + Sync + 'static> PasswordAttempt<C> {
     /// Verifies the password, or counts the failure.
     pub async fn verify(
         self,

@@ -350,10 +350,7 @@ impl<'a> TenantConfiguration<'a> {
         let Tenant { id, number, slug, name, revision, .. } = tenant;
         let shard = self.tenant.shard().id();
         let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision, shard });
-        self.tenant
-            .node()
-            .propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &rename)
-            .await
+        self.tenant.node().propose_to(TenantNumber::CLUSTER, &Context::system(), &rename).await
     }
 }
 

@@ -38,10 +38,20 @@ impl Tenants<'_> {
     pub async fn fork_cluster(self, cause: Cause) -> Result<ForkReport, RequestError> {
         // A recovered cluster has no original that could still serve.
         if cause == Cause::Restored {
-            self.runtime.cluster(&Context::system(), &PauseDeliveries).await?;
+            self.runtime
+                .node()
+                .propose_to(TenantNumber::CLUSTER, &Context::system(), &PauseDeliveries)
+                .await?;
         }
         let cluster = self.runtime.node().clock.random();
-        self.runtime.cluster(&Context::system(), &ReplaceClusterId { id: cluster }).await?;
+        self.runtime
+            .node()
+            .propose_to(
+                TenantNumber::CLUSTER,
+                &Context::system(),
+                &ReplaceClusterId { id: cluster },
+            )
+            .await?;
         let node = self.runtime.node();
         let mut report = ForkReport { cluster, ..ForkReport::default() };
         let first = node.shards.of(TenantNumber::CLUSTER);
@@ -53,7 +63,7 @@ impl Tenants<'_> {
         }
         for shard in node.shards.iter() {
             let begin = BeginEpochChange::new(cause, &first.follow()?, &copies, shard.id())?;
-            node.propose_to_shard(shard, &begin).await?;
+            node.propose_as_leader(shard, &begin).await?;
             report.ended += recovery.change_epochs(shard).await?;
         }
         recovery.settle_copies(cause).await?;
@@ -72,7 +82,12 @@ impl Tenants<'_> {
         let random = self.runtime.node().clock.random();
         let token = Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &random);
         self.runtime
-            .cluster(&Context::system(), &ReplaceOperatorToken { token: token.hash() })
+            .node()
+            .propose_to(
+                TenantNumber::CLUSTER,
+                &Context::system(),
+                &ReplaceOperatorToken { token: token.hash() },
+            )
             .await?;
         Ok(token)
     }
@@ -89,7 +104,10 @@ impl Tenants<'_> {
             let node = self.runtime.node();
             if node.get_in_shard::<PartialErasure>(node.shards.of(number), number).await?.is_some()
             {
-                self.runtime.cluster(&Context::system(), &Unpublish { id, slug }).await?;
+                self.runtime
+                    .node()
+                    .propose_to(TenantNumber::CLUSTER, &Context::system(), &Unpublish { id, slug })
+                    .await?;
                 self.remove_incomplete(number).await?;
                 removed += 1;
             }
@@ -110,7 +128,14 @@ impl Tenants<'_> {
     /// Erases a tenant that the registry does not list, and releases its name.
     pub(super) async fn remove_incomplete(self, number: TenantNumber) -> Result<(), RequestError> {
         let generation = erase(self.runtime.node(), number).await?;
-        self.runtime.cluster(&Context::system(), &RemoveIncomplete { number, generation }).await
+        self.runtime
+            .node()
+            .propose_to(
+                TenantNumber::CLUSTER,
+                &Context::system(),
+                &RemoveIncomplete { number, generation },
+            )
+            .await
     }
 
     /// Lists the numbers of all tenants that have a record in any shard.

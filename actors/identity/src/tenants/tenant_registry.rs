@@ -5,7 +5,6 @@
 
 use janua_actors::cluster::bootstrap::api_key_record;
 use janua_actors::error::RequestError;
-use janua_actors::proposal::idempotency_keys;
 use janua_actors::request::context::Context;
 use janua_actors::runtime::LocalNode;
 use janua_actors::settings::{Settings, encrypt_settings, merge};
@@ -17,7 +16,7 @@ use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::task;
 use janua_state::cluster::tenant_registry::{Publish, Reserve, TenantRegistryEntry, Unpublish};
-use janua_state::frame::command::{EncodedCommand, Rejection};
+use janua_state::frame::command::Rejection;
 use janua_state::frame::view::View;
 use janua_state::identity::api_keys::ApiKeyKind;
 use janua_state::identity::tenants::{Create, PublicAddress, Tenant};
@@ -111,7 +110,12 @@ impl Tenants<'_> {
             self.make(context, new, &generated.id, number, [&publishable_key, &secret_key]);
         let tenant = tenant.await?;
         let publish = Publish { id: generated.id, number, name: tenant.name.clone() };
-        match self.runtime.cluster(&context.for_step(), &publish).await {
+        match self
+            .runtime
+            .node()
+            .propose_to(TenantNumber::CLUSTER, &context.for_step(), &publish)
+            .await
+        {
             Ok(_) => Ok(CreatedTenant { tenant, settings, publishable_key, secret_key }),
             Err(RequestError::Rejected(Rejection::NotFound, _)) => {
                 // The creation took so long that the sweeper has released the tenant's name.
@@ -133,7 +137,6 @@ impl Tenants<'_> {
         new: &NewTenant,
     ) -> Result<(GeneratedSecrets, TenantNumber), RequestError> {
         let node = self.runtime.node();
-        let key = self.runtime.cluster_idempotency_key();
         let candidates = match new.shard {
             Some(shard) => vec![require_tenant_shard(node, shard)?],
             None => node.shards.for_tenants().collect(),
@@ -141,24 +144,11 @@ impl Tenants<'_> {
         let id = generated.id.clone();
         let slug = new.slug.clone();
         let shards = node.shards.iter().len() as u16;
-        let command = EncodedCommand::new(&Reserve { id, slug, candidates, shards })?;
-        let mut proposal = node.proposal(TenantNumber::CLUSTER, context, command);
-        proposal.idempotency_keys = idempotency_keys(context, &key);
-        let digest = proposal
-            .idempotency_keys
-            .first()
-            .map(|idempotency_key| idempotency_key.digest)
-            .unwrap_or_default();
-        proposal.secrets =
-            Some(key.encrypt(node.clock.random(), &digest, &generated.to_bytes())?);
-        let outcome = node.write_anywhere(proposal).await?;
-        let recorded = outcome.secrets.clone();
-        let number = outcome.reply()?;
-        match recorded {
-            None => Ok((generated, number)),
-            Some(encrypted) => {
-                let bytes = Zeroizing::new(key.decrypt(&digest, &encrypted)?);
-                Ok((GeneratedSecrets::from_bytes(&bytes).ok_or_else(lost)?, number))
+        let reserve = Reserve { id, slug, candidates, shards };
+        match self.runtime.reserve_tenant(context, &reserve, &generated.to_bytes()).await? {
+            (number, None) => Ok((generated, number)),
+            (number, Some(first)) => {
+                Ok((GeneratedSecrets::from_bytes(&first).ok_or_else(lost)?, number))
             }
         }
     }
@@ -196,7 +186,7 @@ impl Tenants<'_> {
             storage_quota: new.storage_quota,
             replace: false,
         };
-        match node.propose_anywhere(number, &context.for_step(), &create).await {
+        match node.propose_to(number, &context.for_step(), &create).await {
             Ok(()) => Ok(tenant),
             // An earlier request with the same idempotency key has already created the tenant.
             Err(RequestError::Rejected(Rejection::AlreadyExists, _)) => {
@@ -244,7 +234,11 @@ impl Tenants<'_> {
         context: &Context,
         unpublish: Unpublish,
     ) -> Result<(), RequestError> {
-        let number = self.runtime.cluster(&context.for_step(), &unpublish).await?;
+        let number = self
+            .runtime
+            .node()
+            .propose_to(TenantNumber::CLUSTER, &context.for_step(), &unpublish)
+            .await?;
         self.runtime.forget_tenant(number);
         let is_erased = remove_part(self.runtime.node(), number).await?;
         self.runtime.forget_tenant(number);

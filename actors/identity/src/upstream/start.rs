@@ -4,7 +4,6 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
-use janua_actors::replica_reads::require_leader;
 use janua_actors::request::context::Context;
 use janua_actors::request::pkce;
 use janua_actors::runtime::SessionCaller;
@@ -131,8 +130,6 @@ impl UpstreamLogins<'_> {
         context: &Context,
         departing: impl Future<Output = Result<PreparedCommand<()>, RequestError>>,
     ) -> Result<StartedFlow, RequestError> {
-        // The preparation may call the provider.
-        require_leader()?;
         let ((), started) = self.tenant.propose_with(context, departing).await?.with_secrets()?;
         let started = StartedFlow::of_secret(&started)?;
         Ok(StartedFlow { form: Saml::of(self.tenant).form_at(&started.location).await?, ..started })

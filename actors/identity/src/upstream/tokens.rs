@@ -163,7 +163,6 @@ async fn refresh(tenant: TenantRef, before: StoredTokens) -> Result<(), RequestE
         Err(error) => Err(RequestError::unavailable(error.to_string())),
     };
     let tokens = result.clone().unwrap_or_else(|_| Some(before.tokens.clone()));
-    node.propose_anywhere(tenant.number(), &context, &FinishTokenRefresh { before, tokens })
-        .await?;
+    node.propose_to(tenant.number(), &context, &FinishTokenRefresh { before, tokens }).await?;
     result.map(drop)
 }

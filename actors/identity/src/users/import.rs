@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Instant;
 
 use janua_actors::error::RequestError;
-use janua_actors::proposal::{FirstAttempt, IdempotencyCheck, PreparedCommand};
+use janua_actors::proposal::PreparedCommand;
 use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::encryption::mac;
@@ -98,7 +98,7 @@ pub struct RunningImport {
 }
 
 enum Mode {
-    Write(FirstAttempt),
+    Write,
     /// Nothing is stored. The map has the digests of login names and former id of the users who would exist by now.
     DryRun(HashMap<SecretHash, Option<SecretHash>>, DryRunWrites),
 }
@@ -110,14 +110,12 @@ impl Users<'_> {
         context: &Context,
         options: ImportOptions,
     ) -> Result<ImportStart, RequestError> {
-        match self.tenant.attempt::<Vec<ImportOutcome>>(context).await? {
-            IdempotencyCheck::Replay(import) => Ok(ImportStart::Replay(import.with_secrets()?.1)),
-            IdempotencyCheck::New(first) => Ok(ImportStart::New(self.running_import(
-                first.digest(),
-                Mode::Write(first),
-                options,
-            ))),
+        if let Some(import) = self.tenant.recorded_outcome::<Vec<ImportOutcome>>(context).await? {
+            return Ok(ImportStart::Replay(import.with_secrets()?.1));
         }
+        // The body arrives once, so the request must finish on this node.
+        context.begin_call()?;
+        Ok(ImportStart::New(self.running_import(context.request_digest(), Mode::Write, options)))
     }
 
     /// Starts an import that writes nothing.
@@ -198,10 +196,10 @@ impl RunningImport {
 
     /// Records the summary for a retried request.
     pub async fn end(self, context: &Context, summary: &str) -> Result<(), RequestError> {
-        let Mode::Write(first) = &self.mode else { return Ok(()) };
+        let Mode::Write = self.mode else { return Ok(()) };
         let none = PreparedCommand::new(&Import::default())?;
-        let recorded = none.with_secrets(Secret::given(summary)).on_any_leader();
-        self.tenant.submit(context, first, recorded).await.map(drop)
+        let recorded = none.with_secrets(Secret::given(summary));
+        self.tenant.propose_with(&context.admitted(), async { Ok(recorded) }).await.map(drop)
     }
 
     /// Imports as many lines as one log entry takes.
@@ -217,7 +215,7 @@ impl RunningImport {
             let context = context.for_step();
             let started = Instant::now();
             let import = Import { lines: lines.into(), options: self.options };
-            let outcomes = node.propose_anywhere(tenant, &context, &import).await;
+            let outcomes = node.propose_to(tenant, &context, &import).await;
             // Decision: the batches shrink while an entry takes long, because a login has to wait for the
             // whole entry before it. Otherwise they have the full size, which needs fewer commits.
             let is_busy = started.elapsed() > self.tenant.shard().work_limit() * 2;

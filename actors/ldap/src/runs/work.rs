@@ -69,7 +69,7 @@ impl Work {
 
     async fn finish(self, result: RunResult) -> Result<(), RequestError> {
         let command = FinishRun { run: self.run, result };
-        let run = self.tenant.node().propose(self.tenant.number(), &command).await?;
+        let run = self.tenant.node().propose_as_leader(self.tenant.number(), &command).await?;
         if !run.is_dry {
             self.report(&run);
         }
@@ -154,7 +154,7 @@ impl Work {
     }
 
     async fn propose<C: Command>(&self, command: &C) -> Result<C::Reply, RequestError> {
-        retry(|| self.tenant.node().propose(self.tenant.number(), command)).await
+        retry(|| self.tenant.node().propose_as_leader(self.tenant.number(), command)).await
     }
 
     async fn mails(&self, run: &Run) -> Result<Vec<(String, OutgoingMessage)>, RequestError> {

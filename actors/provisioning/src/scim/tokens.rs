@@ -69,7 +69,7 @@ impl ScimCaller {
                 return Ok(());
             }
             let record = RecordRequest { organization, request, status, reason, token };
-            tenant.node().propose(tenant.number(), &record).await
+            tenant.node().propose_as_leader(tenant.number(), &record).await
         };
         let within = tenant.node().extend_limit(MAX_RECORDING_TIME);
         let recorded = tokio::time::timeout(within, recorded).await;

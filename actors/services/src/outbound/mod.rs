@@ -111,12 +111,27 @@ impl Outbound {
             return None;
         }
         let request = oauth2::http::Request::get(url.as_str()).body(Vec::new()).ok()?;
-        self.send_as(request, UrlSource::Server, url.host_str(), None).await.ok()
+        self.exchange(request, UrlSource::Server, url.host_str(), None).await.ok()
     }
 
     /// Sends a request like `send`, to a server that may have a private certificate authority. `named` is a host
     /// from the operator's configuration, which may have any address.
     pub(crate) async fn send_as(
+        &self,
+        request: Request,
+        source: UrlSource,
+        named: Option<&str>,
+        trust: Option<&Trust>,
+    ) -> Result<Response, OutboundError> {
+        // A replica may still forward its request, and the leader would then repeat the call.
+        if crate::effects::require_leader().is_err() {
+            let host = request.uri().host().unwrap_or_default().to_owned();
+            return Err(OutboundError::Forbidden(host, "is called only by the leader"));
+        }
+        self.exchange(request, source, named, trust).await
+    }
+
+    async fn exchange(
         &self,
         request: Request,
         source: UrlSource,

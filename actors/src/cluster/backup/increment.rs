@@ -144,7 +144,7 @@ impl ClusterBackups<'_> {
     /// Records a state of the chain. After a failure, a later round repeats the work.
     pub(super) async fn record_chain(self, chain: BackupChain) {
         let record = RecordBackupChain(chain);
-        if let Err(error) = self.node.propose(TenantNumber::CLUSTER, &record).await {
+        if let Err(error) = self.node.propose_as_leader(TenantNumber::CLUSTER, &record).await {
             tracing::debug!(reason = reason(&error), "the chain of backups was not recorded");
         }
     }

@@ -89,7 +89,7 @@ impl<'a> ClusterBackups<'a> {
         let fingerprint = recipient.public.fingerprint();
         let recipient = BackupRecipient { public: recipient.public.0, authentication };
         let set = SetRecoveryKey { recipient, fingerprint, replace };
-        node.propose_anywhere(TenantNumber::CLUSTER, &context.for_step(), &set).await
+        node.propose_to(TenantNumber::CLUSTER, &context.for_step(), &set).await
     }
 
     /// Starts a backup for a download.
@@ -104,7 +104,7 @@ impl<'a> ClusterBackups<'a> {
         context: &Context,
         to: Recipient,
     ) -> Result<RunningBackup, RequestError> {
-        self.start_for(&context.for_step(), to, self.next_stamp().await?, None).await
+        self.start_for(context, to, self.next_stamp().await?, None).await
     }
 
     /// Returns the stamp of a download that begins now.
@@ -150,7 +150,9 @@ impl<'a> ClusterBackups<'a> {
             stamp,
             scheduled,
         };
-        let recorded = self.node.propose_anywhere(TenantNumber::CLUSTER, context, &start).await;
+        // A repeated request takes another backup, which needs its own record.
+        let step = context.for_step();
+        let recorded = self.node.propose_to(TenantNumber::CLUSTER, &step, &start).await;
         if start.scheduled.is_some() {
             // Only the history makes a file of the store due, and later deletes it.
             recorded?;

@@ -144,9 +144,7 @@ impl ClusterBackups<'_> {
         }
         let context = Context::system();
         let finish = FinishBackup { id, result };
-        if let Err(error) =
-            self.node.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await
-        {
+        if let Err(error) = self.node.propose_to(TenantNumber::CLUSTER, &context, &finish).await {
             tracing::warn!(%error, "the result of a backup was not recorded");
         }
     }
@@ -171,7 +169,7 @@ impl ClusterBackups<'_> {
                 let context = Context::system();
                 let finish = FinishBackup { id: backup.id, result };
                 // The next round repeats a proposal that fails.
-                drop(self.node.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await);
+                drop(self.node.propose_to(TenantNumber::CLUSTER, &context, &finish).await);
             }
         }
     }

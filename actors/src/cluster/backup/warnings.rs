@@ -85,7 +85,7 @@ impl ClusterBackups<'_> {
             let kind = MailKind::Extension("backup_warning".into());
             let content = MailContent::new(kind, &to, administrators.link(&console, "cluster"));
             let mail = console.outgoing_mail(&content, WARNING_INTERVAL).await?;
-            node.propose(TenantNumber::CLUSTER, &SendBackupWarning { to, mail }).await?;
+            node.propose_as_leader(TenantNumber::CLUSTER, &SendBackupWarning { to, mail }).await?;
         }
         Ok(())
     }

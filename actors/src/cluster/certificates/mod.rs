@@ -119,7 +119,7 @@ impl<'a> Certificates<'a> {
         if !self.list()?.iter().any(|certificate| certificate.host == host) {
             return Err(Rejection::NotFound.into());
         }
-        self.node.propose_anywhere(TenantNumber::CLUSTER, context, &RenewCertificate { host }).await
+        self.node.propose_to(TenantNumber::CLUSTER, context, &RenewCertificate { host }).await
     }
 
     /// Returns the response to the challenge of a host's open order.

@@ -246,13 +246,13 @@ impl Certificates<'_> {
         let (account, credentials) = authority.register().await?;
         let stored = AcmeAccount(self.encrypt(directory, &credentials)?);
         let save = SaveAcmeAccount { directory: directory.to_owned(), account: stored };
-        self.node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &save).await?;
+        self.node.propose_to(TenantNumber::CLUSTER, &Context::system(), &save).await?;
         Ok(account)
     }
 
     async fn save(self, record: &mut HostCertificate) -> Result<(), RequestError> {
         record.revision += 1;
         let save = SaveCertificate(record.clone());
-        self.node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &save).await
+        self.node.propose_to(TenantNumber::CLUSTER, &Context::system(), &save).await
     }
 }

@@ -17,15 +17,16 @@ use janua_state::cluster::moves::{CopiedRecord, CopyRecords, PrepareCopy};
 use janua_state::frame::command::Rejection;
 use janua_state::frame::record;
 use janua_state::frame::residence::{Residence, ResidenceState};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
-use super::{Progress, STEP_BYTES, STEP_RECORDS, Task};
+use super::{Progress, RETRY_DELAY, STEP_BYTES, STEP_RECORDS, Task};
 use crate::error::RequestError;
+use crate::request::context::Context;
 use crate::shard::ShardHandle;
 
 /// Maximum number of rounds that send changes before a freeze.
 const MAX_ROUNDS: usize = 10;
-/// Time after which a frozen tenant serves again, if its last changes have not arrived.
+/// Time after which a tenant serves again, if its running requests have not ended, or its last changes have not arrived.
 const MAX_FREEZE: Duration = Duration::from_millis(600);
 
 struct Attempt<'a> {
@@ -65,7 +66,17 @@ impl Task {
             // A request that has had an effect must finish on this node, which needs a replica of the tenant's shard.
             let mut pause = None;
             if !self.node.shards.get(to).is_some_and(ShardHandle::keeps_replica) {
-                pause = Some(mailbox.runs.write().await);
+                // New requests wait behind this lock, so one slow request must not prolong the wait for it.
+                pause =
+                    timeout(self.node.extend_limit(MAX_FREEZE), mailbox.runs.write()).await.ok();
+                if pause.is_none() {
+                    tracing::info!(tenant = %self.tenant, "the move of a tenant waits for a slow request");
+                    sleep(RETRY_DELAY).await;
+                    if self.residence()? != residence {
+                        return Err(Rejection::Stale.into());
+                    }
+                    continue;
+                }
                 attempt.send_changes().await?;
             }
             // The progress of deliveries moves with the tenant.
@@ -139,7 +150,7 @@ impl Attempt<'_> {
         let task = self.task;
         let tenant = self.task.tenant;
         let prepare = PrepareCopy { tenant, generation: self.generation };
-        while !task.node.propose_to_any_shard(self.to, &prepare).await? {}
+        while !task.node.propose_to(self.to, &Context::system(), &prepare).await? {}
         let mut after = None::<Vec<u8>>;
         while task.residence()? == residence {
             let step = task
@@ -184,7 +195,7 @@ impl Attempt<'_> {
             step: self.steps + 1,
             records,
         };
-        self.task.node.propose_to_any_shard(self.to, &step).await?;
+        self.task.node.propose_to(self.to, &Context::system(), &step).await?;
         self.steps += 1;
         self.task.progress(|progress| progress.copied_bytes += bytes as u64);
         Ok(())

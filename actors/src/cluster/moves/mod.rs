@@ -268,7 +268,7 @@ impl Task {
             let begun = Instant::now();
             if self
                 .node
-                .propose_to_shard(&self.shard, &EraseCopy { tenant: self.tenant, generation })
+                .propose_as_leader(&self.shard, &EraseCopy { tenant: self.tenant, generation })
                 .await?
             {
                 return Ok(());
@@ -290,7 +290,7 @@ impl Task {
         state: ResidenceState,
     ) -> Result<Residence, RequestError> {
         let since =
-            self.node.propose_to_shard(&self.shard, &Advance { from, generation, state }).await?;
+            self.node.propose_as_leader(&self.shard, &Advance { from, generation, state }).await?;
         Ok(Residence { generation, state, since, ..from })
     }
 }

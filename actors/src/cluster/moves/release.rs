@@ -20,6 +20,7 @@ use crate::cluster::backup::ClusterBackups;
 use crate::cluster::recovery::Recovery;
 use crate::error::RequestError;
 use crate::gateway::Kind;
+use crate::request::context::Context;
 use crate::runtime::LocalNode;
 
 /// Time limit for the answer of a voter.
@@ -40,7 +41,7 @@ impl Task {
         if matches!(known, Ok(Some(known)) if known.generation >= generation) {
             return Ok(());
         }
-        let is_active = self.node.propose_to_any_shard(shard, &activate).await;
+        let is_active = self.node.propose_to(shard, &Context::system(), &activate).await;
         let location = if is_active.map_err(waits_for(shard))? {
             tracing::info!(%tenant, %shard, "a tenant serves in its new shard");
             Location { tenant, generation, shard }
@@ -57,7 +58,7 @@ impl Task {
             Location { tenant, generation, shard }
         };
         self.node
-            .propose_to_any_shard(first.id(), &Locate(location))
+            .propose_to(first.id(), &Context::system(), &Locate(location))
             .await
             .map_err(waits_for(first.id()))
     }

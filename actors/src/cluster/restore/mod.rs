@@ -208,10 +208,10 @@ impl Restore {
         if copy.present == Present::Absent {
             // The end of an earlier erasure must not release the name again.
             let location = Location { tenant: copy.tenant, generation: copy.generation, shard };
-            self.node.propose_to_any_shard(ShardId(0), &Locate(location)).await?;
+            self.node.propose_to(ShardId(0), &Context::system(), &Locate(location)).await?;
             let claim =
                 ClaimName { name: reservation(&node, &id, &slug), number: copy.tenant, shard };
-            node.propose_anywhere(TenantNumber::CLUSTER, context, &claim).await?;
+            node.propose_to(TenantNumber::CLUSTER, context, &claim).await?;
         }
         let new_keys = self
             .new_keys()
@@ -226,11 +226,15 @@ impl Restore {
             is_paused: self.plan.is_copy,
             audit_keys: self.plan.audit_keys.clone(),
         };
-        self.node.propose_to_any_shard(shard, &finish).await?;
+        self.node.propose_to(shard, &Context::system(), &finish).await?;
         let Present::Elsewhere(source) = copy.present else { return Ok(true) };
         require_undisputed(&node, source)?;
         self.node
-            .propose_to_any_shard(source, &HandOver { copy, to: shard, steps: finish.step, kept })
+            .propose_to(
+                source,
+                &Context::system(),
+                &HandOver { copy, to: shard, steps: finish.step, kept },
+            )
             .await?;
         Moves::of(&node).resume();
         Ok(false)
@@ -242,11 +246,10 @@ impl Restore {
         let shard = self.plan.shard;
         let Tenant { id, number, slug, name, revision, .. } = self.plan.tenant.clone();
         if self.plan.copy.present == Present::Absent {
-            node.propose_anywhere(TenantNumber::CLUSTER, context, &Publish { id, number, name })
-                .await?;
+            node.propose_to(TenantNumber::CLUSTER, context, &Publish { id, number, name }).await?;
         } else {
             let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision, shard });
-            node.propose_anywhere(TenantNumber::CLUSTER, context, &rename).await?;
+            node.propose_to(TenantNumber::CLUSTER, context, &rename).await?;
         }
         if !self.plan.copy.present.has_records() {
             Hosts::of(node).reindex(&[number]).await?;
@@ -279,7 +282,7 @@ impl Restore {
                 records.push(next);
             }
             let step = CopyRecords { tenant, generation, step: self.plan.steps + 1, records };
-            self.node.propose_to_any_shard(self.plan.shard, &step).await?;
+            self.node.propose_to(self.plan.shard, &Context::system(), &step).await?;
             self.plan.steps += 1;
         }
         Ok(())
@@ -288,7 +291,7 @@ impl Restore {
     /// Proposes a command until it returns true, or this request has done its share.
     async fn repeat(&self, command: &impl Command<Reply = bool>) -> Result<bool, RequestError> {
         for _ in 0..COMMANDS_IN_REQUEST {
-            if self.node.propose_to_any_shard(self.plan.shard, command).await? {
+            if self.node.propose_to(self.plan.shard, &Context::system(), command).await? {
                 return Ok(true);
             }
         }

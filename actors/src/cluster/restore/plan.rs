@@ -146,7 +146,7 @@ impl Restore {
                 let name = reservation(node, &id, &slug);
                 let former = (!is_copy).then_some(source.number);
                 let assign = AssignNumber { name, former };
-                node.propose_anywhere(TenantNumber::CLUSTER, &context.for_step(), &assign).await?
+                node.propose_to(TenantNumber::CLUSTER, &context.for_step(), &assign).await?
             }
         };
         let home = home_shard(node, number).await?;
@@ -294,11 +294,11 @@ async fn begin_copy(
         // An earlier restore can then no longer hand the tenant over.
         let advance =
             Advance { from, generation: generation.max(from.generation + 1), state: from.state };
-        node.propose_to_any_shard(home, &advance).await?;
+        node.propose_to(home, &Context::system(), &advance).await?;
         generation = advance.generation + 1;
     }
     let copy = RestoredCopy { tenant, generation, present };
-    node.propose_to_any_shard(shard, &BeginRestore(copy)).await?;
+    node.propose_to(shard, &Context::system(), &BeginRestore(copy)).await?;
     Ok((copy, shard))
 }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use garde::Validate;
 use janua_actors::cluster::backup::ClusterBackups;
+use janua_base::ids::TenantNumber;
 use janua_http::call::Call;
 use janua_http::capability::{Capability, Tag};
 use janua_http::endpoint::{Access, Limit, delete, get, patch, post};
@@ -91,7 +92,7 @@ async fn change(
     Json(body): Json<ChangeClusterRequest>,
 ) -> Result<Data<Cluster>, Error> {
     let change = SetPlacement::from(body);
-    call.app.runtime()?.cluster(&call.context(), &change).await?;
+    call.app.runtime()?.node().propose_to(TenantNumber::CLUSTER, &call.context(), &change).await?;
     let mut status = call.app.status().await?;
     // While the leader changes, this node's replica may not have the change yet.
     status.placement = change.merge(status.placement);
@@ -112,19 +113,19 @@ async fn remove(call: Call, Query(query): Query<RemovalQuery>) -> Result<Done, E
     if !query.force {
         drain.working = call.app.membership()?.status().await.map_err(unavailable)?.working;
     }
-    call.app.runtime()?.cluster(&call.context(), &drain).await?;
+    call.app.runtime()?.node().propose_to(TenantNumber::CLUSTER, &call.context(), &drain).await?;
     Ok(Done("The node is being drained"))
 }
 
 async fn cancel_removal(call: Call, _: Empty) -> Result<Done, Error> {
     let cancel = CancelDrain { node: call.parameter("id")? };
-    call.app.runtime()?.cluster(&call.context(), &cancel).await?;
+    call.app.runtime()?.node().propose_to(TenantNumber::CLUSTER, &call.context(), &cancel).await?;
     Ok(Done("The node stays in the cluster"))
 }
 
 async fn rebalance(call: Call, _: Empty) -> Result<Done, Error> {
     let record = RecordMaintenance(Maintenance::Rebalance);
-    call.app.runtime()?.cluster(&call.context(), &record).await?;
+    call.app.runtime()?.node().propose_to(TenantNumber::CLUSTER, &call.context(), &record).await?;
     call.app.membership()?.rebalance().await.map_err(unavailable)?;
     Ok(Done("The leadership of each shard moves to its preferred node"))
 }
@@ -132,12 +133,24 @@ async fn rebalance(call: Call, _: Empty) -> Result<Done, Error> {
 async fn set_time(call: Call, _: Empty) -> Result<Done, Error> {
     let set = call.app.membership()?.set_time().await;
     set.map_err(|problem| Error::unavailable(problem.to_string(), ONE_MINUTE))?;
-    call.app.runtime()?.cluster(&call.context(), &RecordMaintenance(Maintenance::SetTime)).await?;
+    call.app
+        .runtime()?
+        .node()
+        .propose_to(
+            TenantNumber::CLUSTER,
+            &call.context(),
+            &RecordMaintenance(Maintenance::SetTime),
+        )
+        .await?;
     Ok(Done("The time of all shards has been set"))
 }
 
 async fn resume(call: Call, _: Empty) -> Result<Done, Error> {
-    call.app.runtime()?.cluster(&call.context(), &ResumeDeliveries).await?;
+    call.app
+        .runtime()?
+        .node()
+        .propose_to(TenantNumber::CLUSTER, &call.context(), &ResumeDeliveries)
+        .await?;
     Ok(Done("Backups, webhooks, mail and other deliveries have resumed"))
 }
 

@@ -14,7 +14,6 @@ use futures::future::BoxFuture;
 use http::header::{CACHE_CONTROL, PRAGMA};
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Method, StatusCode};
-use janua_actors::replica_reads::require_leader;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_http::app::App;
 use janua_http::browser::same_origin::is_foreign_simple_request;
@@ -208,7 +207,6 @@ pub(crate) fn provider(call: &Call) -> Result<Provider, Error> {
 
 /// Counts further work of a request in a limit of its sender.
 pub(crate) fn count(call: &Call, limit: Limit) -> Result<(), Error> {
-    require_leader()?;
     let (status, counted) = call.app.limits.take(limit, &rate_limit_subject(call));
     counted.map_err(|error| error.counted(status))
 }

@@ -132,7 +132,8 @@ async fn refresh_metadata(
         Err(RequestError::Rejected(..)) => None,
         Err(error) => return Err(error),
     };
-    node.propose(tenant, &RecordRefresh { connection: connection.id, url, metadata }).await
+    node.propose_as_leader(tenant, &RecordRefresh { connection: connection.id, url, metadata })
+        .await
 }
 
 impl Saml<'_> {
@@ -156,7 +157,9 @@ impl Saml<'_> {
         // Beyond the limit, a response causes no log entry here.
         let is_allowed = present.saml().is_some_and(|saml| saml.allows_refresh(node.clock.now()));
         if !is_allowed
-            || !node.propose(self.tenant.number(), &BeginRefresh { connection: id }).await?
+            || !node
+                .propose_as_leader(self.tenant.number(), &BeginRefresh { connection: id })
+                .await?
         {
             return Ok(None);
         }
