@@ -116,7 +116,12 @@ fn stage(transaction: &mut Transaction<'_>, proposal: Proposal) -> Result<Outcom
             context.discard();
             context.record_refused_login(&rejection)?;
             usage = Usage::count(&mut context)?;
-            CommandResult::Rejected(rejection)
+            // A node that sends a refused login again must not write its event twice.
+            if !context.events.is_empty() && !rejection.is_kept() && context.version()? >= 4 {
+                CommandResult::FailedAttempt(rejection)
+            } else {
+                CommandResult::Rejected(rejection)
+            }
         }
         Err(ApplyError::Storage(error)) => {
             context.discard();
