@@ -3,11 +3,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { ROOT } from './texts.mjs';
@@ -47,13 +49,33 @@ export async function serve(handler) {
   return `http://localhost:${server.address().port}`;
 }
 
-/** Returns a free port below those that Linux assigns by itself, so that it is still free at a restart. */
+/** Starts an SMTP server for one test. `events` receives its attempts and mails. */
+export async function startMailServer(context, options) {
+  const setup = JSON.stringify({ port: 0, certificate: '', login: null, refusals: 0, ...options });
+  const peer = join(ROOT, 'target/peers/smtp');
+  const server = spawn(join(peer, 'venv/bin/python'), [join(peer, 'server.py'), setup]);
+  context.after(() => server.kill('SIGKILL'));
+  const events = [];
+  createInterface(server.stdout).on('line', (line) => events.push(JSON.parse(line)));
+  const { port } = await until('the mail server listens', () => events[0]);
+  return { port, events };
+}
+
+/**
+ * Returns a free port that stays free until this process ends, also across a restart of its node.
+ *
+ * Linux assigns none of these ports by itself, and the Rust tests take lower ones. The UDP port of the same number stays
+ * bound as a lock, because another script, or this one, could otherwise choose it before the node listens.
+ */
 export async function freePort() {
-  const port = randomInt(24_000, 32_000);
-  const probe = createServer().listen(port, '127.0.0.1');
+  const port = randomInt(61_000, 65_536);
+  const lock = createSocket('udp4').bind(port, '127.0.0.1').unref();
+  const probe = createServer();
   try {
-    await once(probe, 'listening');
+    await once(lock, 'listening');
+    await once(probe.listen(port, '127.0.0.1'), 'listening');
   } catch {
+    lock.close();
     return freePort();
   }
   await once(probe.close(), 'close');
