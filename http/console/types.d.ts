@@ -107,6 +107,10 @@ declare global {
     /** Owner of a `password`. Without it, a password manager may replace the administrator's own entry. */
     account?: string;
     isRequired?: boolean;
+    /** Values that are in use, for a request that would replace their resource. */
+    taken?: string[];
+    /** Path of a `local.` field in the request, for its errors. Needed only if the two end differently. */
+    sentAs?: string;
     /** The input may contain a secret, so no draft keeps it. */
     isSecret?: boolean;
     /** The field takes half of the form's width. */
@@ -146,6 +150,10 @@ declare global {
     confirmation?: string;
     /** Returns a question that the administrator must accept before these values are sent. */
     question?: (values: Values) => string | undefined;
+    /** Returns the request that lists what would end with these values. `changed` has those that differ from `current`. */
+    preview?: (values: Values, changed: Values) => ApiRequest<Api.ChangePreview> | undefined;
+    /** Set by the dialog once the page no longer offers the action. */
+    isGone?: boolean;
     /** Reason for which the action is disabled. */
     obstacle?: string;
     /** The action also works on a resource that a configuration file manages, such as one that only disables it. */

@@ -226,13 +226,13 @@ test('the role mapping warns before its first entry, and groups then decide', as
     'Group at the provider 3': 'IT',
     'Role by group 3': { option: 'Administrator' },
   });
-  await visitor.see('May lose the role Administrator: gavin@hooli.example');
-  await visitor.check('role mapping');
   await visitor.button('Remove Mistake').click();
+  await visitor.see('These members lose rights: gavin@hooli.example (Administrator → Member).');
+  await visitor.check('role mapping');
   await save('Role mapping', {});
   const groups = { IT: 'admin', Sales: 'member' };
   assert.deepEqual(await api(`GET /${path}/role-mapping`), { defaultRole: 'viewer', groups });
-  assert.equal(await card.getByText('Once you map a group').count(), 0);
+  assert.equal(await card.getByText('These members lose rights').count(), 0);
   await save('Role mapping', { 'Default role': { option: 'Member' } });
   assert.deepEqual(await api(`GET /${path}/role-mapping`), { defaultRole: 'member', groups });
 

@@ -108,7 +108,7 @@ test('a setting shows default and source, and overwrites no change of a colleagu
   await visitor.button('Save').click();
   await field.getByText('From the cluster configuration').waitFor();
   assert.deepEqual((await api('GET /tenant')).overrides, ['settings.tokens.audience']);
-  await visitor.check('settings', /status of 412/);
+  await visitor.check('settings');
 });
 
 test('leaving a changed form asks first', async () => {

@@ -1,14 +1,10 @@
 /** Email delivery and texts, by clicking only. */
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import test, { after } from 'node:test';
 
 import { launch, Visitor } from './browser.mjs';
-import { Node, serve, until } from './server.mjs';
-import { ROOT } from './texts.mjs';
+import { Node, serve, startMailServer, until } from './server.mjs';
 
 const node = await Node.start();
 const browser = await launch();
@@ -27,17 +23,6 @@ async function sendTest() {
   await submit('Send test email', {});
   await visitor.see('has accepted the email');
   await visitor.button('Done').click();
-}
-
-async function startMailServer(context, options) {
-  const setup = JSON.stringify({ port: 0, certificate: '', login: null, refusals: 0, ...options });
-  const peer = join(ROOT, 'target/peers/smtp');
-  const server = spawn(join(peer, 'venv/bin/python'), [join(peer, 'server.py'), setup]);
-  context.after(() => server.kill('SIGKILL'));
-  const events = [];
-  createInterface(server.stdout).on('line', (line) => events.push(JSON.parse(line)));
-  const { port } = await until('the mail server listens', () => events[0]);
-  return { port, events };
 }
 
 test('set up SMTP and a webhook, and send a test', async (context) => {

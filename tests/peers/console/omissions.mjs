@@ -27,6 +27,7 @@ export const OMISSIONS = {
     'POST /claims/preview',
     'POST /clients/{clientId}/access/check',
     'POST /sessions/check',
+    'POST /tenant/previews',
     'POST /users/{userId}/permissions/check',
     'POST /users/{userId}/permissions/list',
     'POST /webhooks/verify',

@@ -43,6 +43,13 @@ async function confirm() {
   await dialog.waitFor({ state: 'detached' });
 }
 
+/** Submits the dialog of an email. The node has no mail server. */
+async function sendMail() {
+  await dialog.locator('footer button').last().click();
+  await visitor.see('the email to ada@example.com is only in the outbox.');
+  await visitor.button('Done').click();
+}
+
 test('welcome a user, and require steps', async () => {
   const { logIn } = await start('hiring');
   await follow('Users');
@@ -52,8 +59,7 @@ test('welcome a user, and require steps', async () => {
   await save('Required actions', { 'Set up a second factor': true });
   assert.deepEqual((await logIn('ada@example.com')).data.requiresAction, ['enroll_mfa', 'set_password']);
   await visitor.button('Send welcome email').click();
-  await confirm();
-  await page.getByText('Email sent to ada@example.com.').waitFor();
+  await sendMail();
 });
 
 test('require MFA for everyone, and set the rest of the policy', async () => {
@@ -260,8 +266,7 @@ test('the page of a user offers only the emails that the tenant allows', async (
     await visitor.button('Send email').click();
     await dialog.waitFor();
     assert.deepEqual(await dialog.locator('.option .name').allInnerTexts(), kinds);
-    await confirm();
-    await visitor.see('Email sent to ada@example.com.');
+    await sendMail();
   }
   await change({ login: { methods: ['password'] } });
   await visitor.card('Profile').waitFor();

@@ -1,6 +1,6 @@
 /** Buttons that open the form of an action in a dialog. */
 
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
 import {
   actionId,
@@ -60,9 +60,10 @@ const interrupted = (action) => formsOf(action).find((form) => findDraft(actionI
 
 /** @param {{ action: Action, kind?: ButtonKind }} props */
 function ActionButton({ action, kind }) {
-  // An open dialog receives choices that arrive later.
+  // An open dialog receives the values that arrive later, and learns if its row has disappeared.
   const [latest] = useState(() => new Store(action));
-  useEffect(() => latest.set(action));
+  useLayoutEffect(() => latest.set(action));
+  useLayoutEffect(() => () => latest.set({ ...latest.value, isGone: true }), []);
   const open = () => showDialog(html`<${ActionDialog} latest=${latest} />`);
   // A dialog that a new login has interrupted opens again.
   useEffect(() => void (interrupted(action) && open()), []);
@@ -106,7 +107,8 @@ function ActionDialog({ latest }) {
   const action = useStore(latest);
   const [choice, choose] = useState(() => interrupted(action));
   // A form may remove itself from the choices, as that of a new provider does. It stays until the dialog closes.
-  const chosen = action.variants ? (formsOf(action).find(({ label }) => label === choice?.label) ?? choice) : action;
+  const offered = formsOf(action).find(({ label }) => label === choice?.label);
+  const chosen = action.variants ? (offered ?? (choice && { ...choice, isGone: true })) : action;
   if (chosen) return html`<${FormDialog} action=${chosen} onCancel=${action.variants && (() => choose(undefined))} />`;
 
   /** @param {Action} variant */

@@ -6,19 +6,23 @@ import {
   actionId,
   ApiError,
   capitalize,
+  describeInput,
   fill,
+  findConflict,
   findDraft,
-  formatBytes,
-  formatDuration,
+  findKeptValues,
   html,
   isSame,
   newIdempotencyKey,
   obstacleOf,
   outage,
   perform,
+  placeError,
   readForm,
   refresh,
+  refreshQuietly,
   registerForm,
+  replacesValues,
   requestOf,
   route,
   session,
@@ -26,9 +30,11 @@ import {
   t,
   toCurl,
   toInput,
+  usePreview,
   useStore,
 } from '../lib/index.js';
 import { Amount } from './amount.js';
+import { Consequences } from './consequences.js';
 import { CopyButton } from './display.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
@@ -51,6 +57,10 @@ function useForm(action, onDone, onFailure) {
   const [isBusy, setBusy] = useState(false);
   const attempt = useRef(draft?.attempt);
   const form = readForm(action, edits);
+  const preview = usePreview(form.error ? undefined : action.preview?.(form.values, form.submitted));
+  // The stored value of each edited field at its first edit. A later reload of the page's data must not hide a conflict.
+  const bases = useRef(/** @type {Record<string, unknown>} */ ({}));
+  const latest = useLatest({ action, edits, ...form });
 
   const secrets = form.shown
     .filter(({ field }) => field.type === 'password' || field.isSecret)
@@ -61,29 +71,60 @@ function useForm(action, onDone, onFailure) {
     registerForm(id, () => ({ edits: storable, attempt: hasSecret ? undefined : attempt.current })),
   );
 
+  /** Reads the page's data again. Returns the form with the present values, or throws if it has shown others. */
+  async function reread() {
+    const seen = { ...originalsOf(form.shown), ...bases.current };
+    const [hasOtherEffects] = await Promise.all([preview.hasChanged(), replacesValues(action) && refreshQuietly()]);
+    const now = await latest();
+    if (now.action.isGone && replacesValues(action))
+      throw conflict('outdated', t('Somebody else has changed or removed this. Close the dialog to see the result.'));
+    const found = replacesValues(action) && findConflict(seen, now.shown, now.edits);
+    if (found) {
+      bases.current = originalsOf(now.shown.filter(({ field }) => field.name in found.edits));
+      setEdits(found.edits);
+      throw found.error;
+    }
+    if (hasOtherEffects)
+      throw conflict('other_effects', t('The effects of this change are now different. Check them.'));
+    if (now.error) throw now.error;
+    return now;
+  }
+
+  /** @param {typeof form & { action: Action }} now */
+  async function save({ action, submitted, shown, values }) {
+    // Invariant: a retry of the same input sends the same idempotency key. Otherwise a second click after a
+    // lost response would create the resource twice.
+    const input = JSON.stringify(submitted);
+    if (attempt.current?.input !== input) attempt.current = { key: newIdempotencyKey(), input };
+    // The re-read may show that the values are stored already, as after a lost response.
+    const isStored = action.current && Object.keys(submitted).length === 0;
+    const result = isStored ? action.current : await perform(action, submitted, attempt.current.key);
+    attempt.current = undefined;
+    // The next page loads its own data, and this page's subject may be gone.
+    if (!action.next) await refresh();
+    bases.current = {};
+    setEdits({});
+    const after = await latest();
+    const kept = replacesValues(action) && !action.next && !after.action.isGone && findKeptValues(shown, after.shown);
+    if (kept) throw kept;
+    if (action.success) showToast(typeof action.success === 'string' ? action.success : action.success(result));
+    onDone?.(result, values);
+  }
+
   async function submit() {
     if (form.error) return setError(form.error);
     const question = action.question?.(form.values);
     if (question && !confirm(question)) return;
-    // Invariant: a retry of the same input sends the same idempotency key. Otherwise a second click after a
-    // lost response would create the resource twice.
-    const input = JSON.stringify(form.submitted);
-    if (attempt.current?.input !== input) attempt.current = { key: newIdempotencyKey(), input };
     setBusy(true);
     setError(undefined);
     try {
-      const result = await perform(action, form.submitted, attempt.current.key);
-      attempt.current = undefined;
-      // The next page loads its own data, and this page's subject may be gone.
-      if (!action.next) await refresh();
-      if (action.success) showToast(typeof action.success === 'string' ? action.success : action.success(result));
-      setEdits({});
-      onDone?.(result, form.values);
+      await save(await reread());
     } catch (failure) {
       if (!(failure instanceof ApiError)) throw failure;
-      if (failure.code === 'precondition_failed') {
+      // The server has found the conflict, or the object is gone: the page must show that.
+      if (failure.requestId && ['precondition_failed', 'resource_not_found'].includes(failure.code)) {
         attempt.current = undefined;
-        await refresh();
+        await refreshQuietly();
       }
       setError(failure);
       onFailure?.(failure);
@@ -93,18 +134,32 @@ function useForm(action, onDone, onFailure) {
   }
 
   /** @type {(name: string, input: unknown) => void} */
-  const edit = (name, input) => setEdits((edits) => ({ ...edits, [name]: input }));
+  function edit(name, input) {
+    bases.current[name] ??= originalsOf(form.shown)[name];
+    setEdits((edits) => ({ ...edits, [name]: input }));
+  }
   const isChanged = Object.keys(form.submitted).length > 0 || Boolean(form.error);
-  return { ...form, error, isBusy, isChanged, edit, submit };
+  return { ...form, preview, error, isBusy, isChanged, edit, submit };
 }
 
+/** @type {(shown: import('../lib/conflicts.js').ShownField[]) => Record<string, unknown>} */
+const originalsOf = (shown) => Object.fromEntries(shown.map(({ field, original }) => [field.name, original]));
+
+/** @type {(code: string, message: string) => ApiError} */
+const conflict = (code, message) => new ApiError(412, { code, message });
+
 /**
- * Returns true if an error's detail is about a field, or about an item of it.
- * @param {{ field?: string }} detail
- * @param {Field} field
+ * Returns a function that waits for the pending renders, and then returns the value of the last one.
+ * @template T
+ * @param {T} value
  */
-function isAbout(detail, { name }) {
-  return `${detail.field}.`.replace('[', '.').startsWith(`${name.replace(/^local\./, '')}.`);
+function useLatest(value) {
+  const last = useRef(value);
+  last.current = value;
+  return async () => {
+    await new Promise((resolve) => setTimeout(resolve));
+    return last.current;
+  };
 }
 
 /**
@@ -118,12 +173,14 @@ function isAbout(detail, { name }) {
  */
 export function Form({ action, onDone, onFailure, onCancel, onChange, children }) {
   useStore(outage);
-  const { shown, values, submitted, error, isBusy, isChanged, edit, submit } = useForm(action, onDone, onFailure);
+  const form = useForm(action, onDone, onFailure);
+  const { shown, values, submitted, preview, error, isBusy, isChanged, edit, submit } = form;
   const [typed, setTyped] = useState('');
   const element = useRef(/** @type {HTMLFormElement | null} */ (null));
   const obstacle = obstacleOf(action);
   const isUnchanged = action.current && !isChanged;
-  const isBlocked = Boolean(obstacle) || isBusy || isUnchanged || typed.trim() !== (action.confirmation?.trim() ?? '');
+  const isConfirmed = typed.trim() === (action.confirmation?.trim() ?? '');
+  const isBlocked = Boolean(obstacle) || isBusy || isUnchanged || preview.isPending || !isConfirmed;
 
   useEffect(() => onChange?.(values), [JSON.stringify(values)]);
   useEffect(() => void (action.isImmediate && submit()), []);
@@ -139,10 +196,10 @@ export function Form({ action, onDone, onFailure, onCancel, onChange, children }
     if (!isBlocked) submit();
   }
 
-  const details = error?.details.map((one) => ({ ...one, field: one.field?.replace(action.item ?? '', '') })) ?? [];
-  const unplaced = details.filter((detail) => !shown.some(({ field }) => isAbout(detail, field)));
+  const declared = shown.map(({ field }) => field);
+  const { faults, details, message } = placeError(error, declared, action.item);
   const fields = shown.flatMap(({ field, input, original }) => {
-    const fault = details.find((detail) => isAbout(detail, field))?.message;
+    const fault = faults.get(field.name);
     const onInput = (/** @type {unknown} */ input) => edit(field.name, input);
     const control = html`<${FormField} key=${field.name} field=${field} input=${input} fault=${fault} original=${original} onInput=${onInput} />`;
     return field.before
@@ -156,8 +213,9 @@ export function Form({ action, onDone, onFailure, onCancel, onChange, children }
     <form ref=${element} onSubmit=${onSubmit} aria-busy=${isBusy} data-question=${question}>
       ${children}
       ${fields.length > 0 && html`<fieldset class="fields" disabled=${Boolean(obstacle)}>${fields}</fieldset>`}
+      ${action.preview && html`<${Consequences} preview=${preview.shown} />`}
       ${action.confirmation && html`<${Confirmation} name=${action.confirmation} typed=${typed} onInput=${setTyped} />`}
-      ${error && html`<${Failure} error=${error} details=${unplaced} onRetry=${onSubmit} />`}
+      ${error && html`<${Failure} error=${error} message=${message} details=${details} onRetry=${onSubmit} />`}
       <footer>
         <${CopyButton} text=${toCurl(requestOf(action, submitted))} label=${t('Copy as curl')} icon="terminal" hasText />
         <span class="grow hint">${obstacle}</span>
@@ -210,7 +268,7 @@ function FormField(given) {
     id,
     name: field.name,
     required: field.isRequired,
-    'aria-invalid': fault ? 'true' : null,
+    'aria-invalid': fault === undefined ? null : 'true',
     'aria-describedby': `${id}-notes`,
   };
   const notes = html`
@@ -238,7 +296,7 @@ function FormField(given) {
   const Controls = FIELDSETS[field.type ?? 'text'];
   if (Controls) {
     return html`
-      <fieldset class=${kind} ...${lock} aria-describedby="${id}-notes">
+      <fieldset class=${kind} ...${lock} aria-describedby="${id}-notes" aria-invalid=${attributes['aria-invalid']} tabindex=${fault && -1}>
         <legend>${field.label}</legend>
         <${Controls} ...${props} />${notes}
       </fieldset>`;
@@ -364,7 +422,7 @@ function Checks({ field, input, onInput }) {
  */
 function Source({ field, input, onInput }) {
   const fallback = toInput(field, field.fallback?.value);
-  const text = t('Default: {value}', { value: describe(field, fallback) });
+  const text = t('Default: {value}', { value: describeInput(field, fallback) });
   const isDefault = isSame(input, fallback);
   const source =
     isDefault && !field.fallback?.isReplaced ? field.fallback?.source : html`<b>${t('Set by this tenant')}</b>`;
@@ -373,19 +431,4 @@ function Source({ field, input, onInput }) {
       ${t('Reset')}
     </button>`;
   return html`<p class="source">${text} · ${source} ${!isDefault && reset}</p>`;
-}
-
-/**
- * @param {Field} field
- * @param {any} input
- */
-function describe({ type, choices }, input) {
-  if (type === 'checkbox') return input ? t('on') : t('off');
-  if (type === 'seconds' && input !== '') return formatDuration(Number(input));
-  if (type === 'bytes') return formatBytes(Number(input));
-  if (type === 'checks' || type === 'groups') {
-    const chosen = choices?.filter(({ value }) => input.includes(value)) ?? [];
-    return chosen.map(({ label }) => label).join(', ') || t('none');
-  }
-  return choices?.find(({ value }) => value === input)?.label ?? (input.replaceAll('\n', ', ') || t('none'));
 }

@@ -11,6 +11,7 @@ import {
   loginName,
   mayLeave,
   navigate,
+  plural,
   request,
   Store,
   t,
@@ -155,15 +156,28 @@ export function useOrganizationMatches(text) {
   return { label: t('Organizations'), icon: 'building', query, matches };
 }
 
+const COMPLETE_ADDRESS = /^\S+@\S+\.[^\s.]{2,}$/;
+
+/**
+ * Only a complete email address finds its events. They exist also without an account, such as its failed logins.
+ * @type {typeof useUserMatches}
+ */
+export function useEventMatches(email = '') {
+  const body = { email, limit: 1 };
+  const query = useQuery(COMPLETE_ADDRESS.test(email) ? request('POST /audit/events', { body }) : undefined);
+  const count = query.data?.totalCount ?? 0;
+  const detail = plural(count, '{count} event', '{count} events');
+  const matches = count > 0 ? [{ id: email, name: email, detail, href: link('audit', { email }) }] : [];
+  return { label: t('Audit log'), icon: 'list', query: query.error?.status === 400 ? undefined : query, matches };
+}
+
 /**
  * Only a complete email address finds its invitations.
  * @type {typeof useUserMatches}
  */
 export function useInvitationMatches(text = '') {
   const search = { invitedEmail: text, limit: LIMIT };
-  const query = useQuery(
-    /^\S+@\S+\.[^\s.]{2,}$/.test(text) ? request('GET /organizations', { query: search }) : undefined,
-  );
+  const query = useQuery(COMPLETE_ADDRESS.test(text) ? request('GET /organizations', { query: search }) : undefined);
   const matches = query.data?.organizations.map(({ id, name }) => {
     return { id, name: text, detail: name, href: link(`organizations/${id}/invitations`, { search: text }) };
   });

@@ -3,6 +3,7 @@
 import {
   askForConfirmation,
   capitalize,
+  formatDuration,
   html,
   managedReason,
   outage,
@@ -21,28 +22,46 @@ const MESSAGES = {
   validation_error: t('Some values are invalid.'),
   reauthentication_required: t('Confirm your identity to continue.'),
   precondition_failed: t('Somebody else has changed these settings. Check your input, and try again.'),
-  service_unavailable: t('The cluster cannot answer at the moment.'),
   resource_not_found: t('This item does not exist, or it was deleted.'),
   username_taken: t('Another account has this username.'),
   email_already_exists: t('An account with this email address already exists.'),
-  rate_limit_exceeded: t('Too many requests. Wait a moment.'),
 };
+
+/** @type {Record<string, string>} Texts for the general messages of two codes. Their other messages name a cause. */
+const GENERAL = {
+  'Temporarily unavailable; try again': t('The cluster cannot answer at the moment.'),
+  'Too many requests. Please try again later.': t('Too many requests.'),
+};
+
+/** The errors that a repeated request would receive again. */
+const FINAL = new Set(['resource_not_found', 'outdated', 'value_kept', 'mail_not_configured']);
+
+/**
+ * The time until a request is accepted again, unless it is too short to matter.
+ * @param {number | undefined} seconds
+ */
+function waitingTime(seconds = 0) {
+  const rounded = seconds > 60 ? Math.ceil(seconds / 60) * 60 : seconds;
+  return seconds > 1 && ` ${t('Try again in {time}.', { time: formatDuration(rounded) })}`;
+}
 
 /**
  * A failed request. `details` are those that no field shows.
- * @param {{ error: ApiError, details?: ApiError['details'], onRetry: () => void }} props
+ * @param {{ error: ApiError, message?: string, details?: ApiError['details'], onRetry: () => void }} props
  */
-export function Failure({ error, details = error.details, onRetry }) {
+export function Failure({ error, message = error.message, details = error.details, onRetry }) {
   const hasEnded = error.status === 401;
   let remedy = { label: t('Try again'), run: onRetry };
   if (hasEnded) remedy = { label: t('Sign in again'), run: signIn };
   if (error.code === 'reauthentication_required')
     remedy = { label: t('Confirm identity'), run: async () => (await askForConfirmation()) && onRetry() };
-  const action = html`<button type="button" class="plain small" onClick=${remedy.run}>${remedy.label}</button>`;
+  const button = html`<button type="button" class="plain small" onClick=${remedy.run}>${remedy.label}</button>`;
+  const action = !FINAL.has(error.code) && button;
+  const text = [MESSAGES[error.code] ?? GENERAL[message] ?? message, waitingTime(error.retryAfter)];
   return html`
     <div role="alert" class="failure">
       <${Notice} tone="bad" action=${action}>
-        <p>${hasEnded ? t('You have been signed out. What you entered is still here.') : (MESSAGES[error.code] ?? error.message)}</p>
+        <p>${hasEnded ? t('You have been signed out. What you entered is still here.') : text}</p>
         ${details.map(({ field, message = '' }) => html`<p>${field ? `${field}: ${message}` : capitalize(message)}</p>`)}
         ${error.requestId && html`<p class="hint">${t('Request ID')} <${Id} value=${error.requestId} /></p>`}
       <//>

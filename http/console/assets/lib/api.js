@@ -9,10 +9,21 @@ const BASE = new URL('..', location.href).href.slice(0, -1);
 const CLUSTER_PATH = /^\/(admin|health)\//;
 
 /**
- * The `ETag` of each loaded resource. A `PATCH` sends it, so that it overwrites no change of a colleague unseen.
+ * The `ETag` of each loaded resource. A `PATCH` or `PUT` sends it, so that it overwrites no change of a colleague unseen.
  * @type {Map<string, string>}
  */
 const etags = new Map();
+
+/** @type {(request: Pick<ApiRequest, 'path' | 'headers'>) => string} */
+const resourceOf = ({ path, headers }) => `${headers['X-Tenant-ID']}${path}`;
+
+/**
+ * Forgets the version of a resource that the page no longer shows. No reload would replace it after a conflict.
+ * @param {ApiRequest} request
+ */
+export function forgetVersion(request) {
+  etags.delete(resourceOf(request));
+}
 
 /** A rejected request, or one without a response (status 0). */
 export class ApiError extends Error {
@@ -21,11 +32,12 @@ export class ApiError extends Error {
    * @param {Api.Error['error']} error
    * @param {string | null} [requestId]
    */
-  constructor(status, { code, message, details = [] }, requestId) {
+  constructor(status, { code, message, details = [], retryAfter }, requestId) {
     super(message);
     this.status = status;
     this.code = code;
     this.details = details;
+    this.retryAfter = retryAfter;
     this.requestId = requestId;
   }
 }
@@ -103,11 +115,12 @@ export function confirmLogin(body) {
  * @returns {Promise<Result>}
  */
 async function sendOnce({ method, path, headers: given, body }, { isPoll, idempotencyKey, signal }) {
-  const resource = `${given['X-Tenant-ID']}${path}`;
+  const resource = resourceOf({ path, headers: given });
   const headers = new Headers({ ...given, 'X-Janua-Console': '1' });
   if (isPoll) headers.set('X-Janua-Poll', '1');
   if (idempotencyKey && method !== 'GET') headers.set('Idempotency-Key', idempotencyKey);
-  if (method === 'PATCH' && etags.has(resource)) headers.set('If-Match', String(etags.get(resource)));
+  const version = etags.get(resource);
+  if (version && (method === 'PATCH' || method === 'PUT')) headers.set('If-Match', version);
 
   const response = await fetch(BASE + path, { method, headers, body, signal, cache: 'no-store' }).catch(noResponse);
   const isJson = /^application\/(scim\+)?json/.test(response.headers.get('Content-Type') ?? '');

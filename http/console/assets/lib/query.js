@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useState } from 'preact/hooks';
 
-import { send } from './api.js';
+import { forgetVersion, send } from './api.js';
 import { checkHealth, outage } from './health.js';
 import { signIn } from './session.js';
 import { Store } from './store.js';
@@ -13,12 +13,17 @@ const STALLED_MS = 10_000;
 /** Time of the last response with data. */
 export const loadedAt = new Store(0);
 
-/** @type {Set<() => Promise<void>>} */
+/** @type {Set<(isQuiet: boolean) => Promise<void>>} */
 const reloads = new Set();
 
 /** Loads all data on the screen again. */
 export async function refresh() {
-  await Promise.all([...reloads].map((reload) => reload()));
+  await Promise.all([...reloads].map((reload) => reload(false)));
+}
+
+/** Does the same before a form is saved. A failure shows nothing, because the request of the form will report it. */
+export async function refreshQuietly() {
+  await Promise.all([...reloads].map((reload) => reload(true)));
 }
 
 outage.subscribe(() => {
@@ -66,7 +71,7 @@ function watch(request, { pollMs, allOf }, report) {
   }
 
   /** @param {boolean} isPoll */
-  async function load(isPoll) {
+  async function load(isPoll, isQuiet = false) {
     const attempt = ++latestAttempt;
     /** @type {Query<Result>} */
     const outcome = await read(isPoll).then(
@@ -77,6 +82,7 @@ function watch(request, { pollMs, allOf }, report) {
     timers.forEach(clearTimeout);
     timers = pollMs ? [setTimeout(poll, pollMs)] : [];
 
+    if (outcome.error && data && isQuiet) return;
     if (outcome.error?.status === 401) return signIn();
     if (outcome.error?.status === 503) checkHealth();
     if (!outcome.error) loadedAt.set(Date.now());
@@ -89,12 +95,13 @@ function watch(request, { pollMs, allOf }, report) {
     else load(true);
   }
 
-  const reload = () => load(true);
+  const reload = (/** @type {boolean} */ isQuiet) => load(true, isQuiet);
   reloads.add(reload);
   load(false);
   return () => {
     latestAttempt += 1;
     timers.forEach(clearTimeout);
     reloads.delete(reload);
+    forgetVersion(request);
   };
 }

@@ -113,6 +113,15 @@ export function toInput(field, value) {
 }
 
 /**
+ * Returns the value that an input stands for.
+ * @param {Field} field
+ * @param {unknown} input
+ */
+export function toValue(field, input) {
+  return typeOf(field).parse(input);
+}
+
+/**
  * Reads a form.
  * @param {Action} action
  * @param {Record<string, unknown>} edits input of the fields that the administrator has touched
@@ -130,7 +139,9 @@ export function readForm({ fields = [], initial, current }, edits) {
     const input = edits[field.name] ?? original;
     shown.push({ field, input, original });
     try {
-      const value = typeOf(field).parse(input);
+      const value = toValue(field, input);
+      if (field.taken?.includes(String(value)))
+        invalid.push({ field: field.name, message: t('This name is in use. Choose another one.') });
       setValueAt(values, field.name, value);
       if (current ? isSame(input, original) : value === null) continue;
       // `null` restores the default of a setting, which then follows the configuration again.

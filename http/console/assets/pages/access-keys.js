@@ -130,13 +130,3 @@ export function OrganizationKeys({ organization: { id: orgId }, tenant }) {
       })}
     <//>`;
 }
-
-/**
- * Names the keys of an organization that end with a member.
- * @param {{ orgId: string, userId: string }} props
- */
-export function EndingKeys({ orgId, userId }) {
-  const keys = useKeys(orgId).data?.accessKeys.filter((key) => key.authorId === userId) ?? [];
-  const names = keys.map((key) => key.name).join(', ');
-  return names && html`<br /><strong>${t('These access keys stop working: {names}.', { names })}</strong>`;
-}

@@ -9,6 +9,7 @@ import {
   Dialog,
   DoneButton,
   Form,
+  FormCard,
   Json,
   Notice,
   Page,
@@ -23,7 +24,7 @@ import { action, html, request, send, t, today } from '../lib/index.js';
 
 /**
  * @typedef {Output<'PUT /tenant/configuration'>} Plan
- * @typedef {{ document?: Values, force?: boolean }} Draft
+ * @typedef {{ document?: Values, force?: boolean, isCopy?: boolean, source?: string }} Draft
  */
 
 const ACTIONS = {
@@ -85,13 +86,56 @@ function Apply() {
   const file = html`
     <div><label for="document-file">${t('File')}</label><input id="document-file" type="file" accept=".json" onChange=${read} /></div>`;
   const description = t('You see the plan before anything changes.');
+  /** @type {(plan: Plan, values: Values) => void} */
+  const review = (plan, { local }) => setState({ draft: local, plan });
   return html`
     <${Card} title=${t('Apply a document')} description=${description}>
       <div class="stack">
         ${file}
-        <${Form} key=${key} action=${showPlan(draft)} onDone=${(/** @type {Plan} */ plan, /** @type {Values} */ { local }) => setState({ draft: local, plan })} />
+        <${Form} key=${key} action=${showPlan(draft)} onDone=${review} />
       </div>
-    <//>`;
+    <//>
+    <${FormCard} action=${planRelease(draft)} onDone=${review} />`;
+}
+
+/**
+ * The document that a draft stands for. A copy drops the names that tie an export or a file to its origin.
+ * @param {Draft} draft
+ */
+function documentOf({ document = {}, isCopy, source }) {
+  if (source) return { source };
+  return isCopy ? { ...document, tenant: undefined, revision: undefined, source: 'copy' } : document;
+}
+
+/** @type {(draft: Draft) => { allowDelete: boolean, force?: boolean, unmanaged?: boolean }} */
+const optionsOf = ({ force, isCopy, source }) => ({
+  allowDelete: true,
+  force,
+  unmanaged: isCopy || source ? true : undefined,
+});
+
+/** @param {Draft} draft */
+function planRelease({ source }) {
+  return action({
+    operation: 'PUT /tenant/configuration',
+    query: { dryRun: true, unmanaged: true },
+    role: 'admin',
+    label: t('Review release'),
+    title: t('Release managed resources'),
+    description: t('The resources and settings of a source stay as they are, and the console can edit them again.'),
+    initial: { local: { source } },
+    fields: [
+      {
+        name: 'local.source',
+        label: t('Source'),
+        placeholder: 'git',
+        hint: t('The name after “Managed by”. Applying its file again takes the resources back.'),
+        isRequired: true,
+        isHalf: true,
+      },
+    ],
+    body: ({ local }) => documentOf(local ?? {}),
+  });
 }
 
 /** @param {Draft} draft */
@@ -99,7 +143,7 @@ function showPlan(draft) {
   return action({
     operation: 'PUT /tenant/configuration',
     // The plan lists the deletions, and only this plan can be applied.
-    queryOf: ({ local }) => ({ dryRun: true, allowDelete: true, force: local?.force }),
+    queryOf: ({ local }) => ({ dryRun: true, ...optionsOf(local ?? {}) }),
     role: 'admin',
     label: t('Show plan'),
     initial: { local: draft },
@@ -113,22 +157,29 @@ function showPlan(draft) {
         hint: t('JSON, as in the export. For YAML, or for secrets from variables, use “janua apply”.'),
         isRequired: true,
       },
+      {
+        name: 'local.isCopy',
+        label: t('Only copy it'),
+        type: 'checkbox',
+        hint: t('For the export of another tenant. Nothing is deleted, and the console can still edit everything.'),
+      },
       { name: 'local.force', label: t('Also restore what somebody has disabled or revoked'), type: 'checkbox' },
     ],
-    body: ({ local }) => local?.document ?? {},
+    body: ({ local }) => documentOf(local ?? {}),
   });
 }
 
 /** @param {{ draft: Draft, plan: Plan, onDone: (applied: Plan) => void, onCancel: () => void }} props */
-function Review({ draft: { document, force }, plan: { changes, etag }, onDone, onCancel }) {
+function Review({ draft, plan: { changes, etag, warnings }, onDone, onCancel }) {
+  const query = optionsOf(draft);
   const apply = action({
     operation: 'PUT /tenant/configuration',
-    query: { allowDelete: true, force },
+    query,
     etag,
     role: 'admin',
     label: t('Apply'),
     isDestructive: changes.some(({ action }) => action === 'delete'),
-    body: () => document,
+    body: () => documentOf(draft),
     success: t('Configuration applied.'),
   });
   /** @param {import('../lib/api.js').ApiError} error */
@@ -137,10 +188,14 @@ function Review({ draft: { document, force }, plan: { changes, etag }, onDone, o
     showToast(t('The tenant has changed since this plan was made. Show the plan again.'), 'alert');
     onCancel();
   }
-  const description = t('The document then manages its resources and settings. The console can no longer edit them.');
+  const description = query.unmanaged
+    ? t('The console can edit these resources and settings afterwards.')
+    : t('The document then manages its resources and settings. The console can no longer edit them.');
+  const nothing = draft.source ? t('This source manages nothing.') : t('The tenant already matches the document.');
   return html`
     <${Card} title=${t('Plan of changes')} description=${description}>
-      ${changes.length > 0 ? plainTable(changes, COLUMNS) : html`<${Notice} tone="good">${t('The tenant already matches the document.')}<//>`}
+      ${changes.length > 0 ? plainTable(changes, COLUMNS) : html`<${Notice} tone="good">${nothing}<//>`}
+      ${warnings && html`<${Notice} tone="warn">${warnings.map((warning) => html`<p>${warning}</p>`)}<//>`}
       <${Form} action=${apply} onDone=${onDone} onFailure=${onFailure} onCancel=${onCancel} />
     <//>`;
 }

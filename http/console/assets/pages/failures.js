@@ -27,6 +27,7 @@ const TYPES = {
   hook: { text: t('The {name} hook is failing.'), page: () => allows('admin') && 'hooks' },
   webhook: { text: t('A webhook of {name} is failing.'), page: ({ id }) => `webhooks/${id}` },
   application: { text: t('Every user can enter {name}.'), page: ({ id }) => `applications/${id}/access` },
+  rate_limit: { text: t('Logins from {name} are refused by a rate limit.'), page: () => false },
   certificate: { text: t('The certificate {name} needs attention.'), page: clusterPage },
   backup: { text: t('The backups need attention.'), page: ({ at }) => (at ? 'backups' : 'cluster') },
   node: { text: t('A node needs attention.'), page: clusterPage },
@@ -40,9 +41,12 @@ const TYPES = {
 /**
  * Loads the failures of a type. The result is undefined while they are unknown.
  * @param {string} type
+ * @param {{ pollMs?: number }} [options]
  */
-export function useFailures(type) {
-  return useQuery(request('GET /tenant/failures', {})).data?.failures.filter((failure) => failure.type === type);
+export function useFailures(type, options) {
+  return useQuery(request('GET /tenant/failures', {}), options).data?.failures.filter(
+    (failure) => failure.type === type,
+  );
 }
 
 /** @type {(failures: Failure[] | undefined, options?: { hasLinks?: boolean }) => Markup} */

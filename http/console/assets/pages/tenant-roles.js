@@ -11,7 +11,7 @@ import {
   tags,
   useList,
 } from '../components/index.js';
-import { action, html, request, t } from '../lib/index.js';
+import { action, html, previewOf, request, t } from '../lib/index.js';
 import { ROLE_FIELDS } from './organizations/roles.js';
 
 const create = action({
@@ -71,6 +71,7 @@ function roleActions(role) {
       title: t('Edit role'),
       description: t('A change applies at once, in every organization.'),
       current: role,
+      preview: (_, { permissions }) => permissions && previewOf({ change: 'update_role', role: key, permissions }),
       fields: ROLE_FIELDS,
       success: t('Saved {name}.', { name }),
     }),
@@ -84,6 +85,7 @@ function roleActions(role) {
       description: t('Members of all organizations lose the role {name}. Creating it again does not give it back.', {
         name,
       }),
+      preview: () => previewOf({ change: 'delete_role', role: key }),
       success: t('Deleted {name}.', { name }),
     }),
   );

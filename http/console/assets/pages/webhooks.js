@@ -28,6 +28,9 @@ import {
 import { action, fill, formatNumber, html, link, request, t, useQuery } from '../lib/index.js';
 import { failureNotices, useFailures } from './failures.js';
 
+/** Deliveries happen in the background, so the page of a webhook follows them. */
+const DELIVERY_POLL_MS = 3000;
+
 /** @type {Column<Api.Webhook>[]} */
 const COLUMNS = [
   {
@@ -127,9 +130,11 @@ const TABS = [
 
 /** @param {PageProps} props */
 export function Webhook({ id, tab, params }) {
-  const query = useQuery(request('GET /webhooks/{webhookId}', { path: { webhookId: id } }));
+  const query = useQuery(request('GET /webhooks/{webhookId}', { path: { webhookId: id } }), {
+    pollMs: DELIVERY_POLL_MS,
+  });
   const href = (/** @type {string} */ tab) => link(`webhooks/${id}/${tab}`);
-  const failures = useFailures('webhook')?.filter((failure) => failure.id === id);
+  const failures = useFailures('webhook', { pollMs: DELIVERY_POLL_MS })?.filter((failure) => failure.id === id);
   return html`
     <${Page}
       title=${query.data?.description || t('Webhook')}
@@ -159,6 +164,7 @@ function summary(webhook) {
         [t('Health'), webhookHealth(webhook)],
         [t('Backlog'), formatNumber(backlog)],
         [t('Last success'), time(lastSuccessAt)],
+        [t('Headers'), webhook.headerNames ? tags(webhook.headerNames) : none()],
         [t('ID'), html`<${Id} value=${id} />`],
       ])}
     <//>`;
@@ -194,6 +200,12 @@ function Settings({ webhook }) {
     label: t('Save'),
     title: t('Endpoint'),
     current: webhook,
+    question: ({ url }) =>
+      url === webhook.url || !webhook.headerNames
+        ? undefined
+        : t('Another URL removes these headers, which may be credentials: {names}. Continue?', {
+            names: webhook.headerNames.join(', '),
+          }),
     fields: useWebhookFields(),
     success: t('Webhook saved.'),
   });
@@ -231,6 +243,7 @@ const STATUSES = {
 function Deliveries({ webhook: { id: webhookId }, params: { cursor } }) {
   const query = useQuery(
     request('GET /webhooks/{webhookId}/deliveries', { path: { webhookId }, query: { cursor, limit: PAGE_SIZE } }),
+    { pollMs: DELIVERY_POLL_MS },
   );
   return html`
     <${Card}>

@@ -39,6 +39,7 @@ import {
   t,
   useQuery,
 } from '../../lib/index.js';
+import { MailProgress } from '../email/last-mail.js';
 
 /** @type {Record<string, string>} */
 const METHODS = { passkey: t('Passkey'), password: t('Password'), totp: t('Authenticator app') };
@@ -95,7 +96,7 @@ function Team({ tenant }) {
             label: t('Login methods'),
             cell: (account) =>
               account.status === 'invited'
-                ? status('warn', t('Invited'))
+                ? invitedStatus(account)
                 : tags(account.methods.map((method) => METHODS[method] ?? method)),
           },
           { label: t('Last login'), cell: (account) => time(account.lastLoginAt) },
@@ -124,6 +125,21 @@ function showLink({ url, expiresAt }) {
     <p class="hint">${fill(t('The link expires {time}.'), { time: time(expiresAt) })}</p>`;
 }
 
+/** @param {Administrator} account */
+function invitedStatus({ lastMail }) {
+  return lastMail?.status === 'failed' ? status('bad', t('Not delivered')) : status('warn', t('Invited'));
+}
+
+/**
+ * Follows the email of an invitation. An operator also receives its link.
+ * @param {Output<'POST /admin/administrators'>} invited
+ */
+function showInvitation({ email, link }) {
+  const own = request('GET /admin/administrators', { query: { email } });
+  const select = (/** @type {Output<'GET /admin/administrators'>} */ page) => page.administrators[0]?.lastMail;
+  return html`${link && showLink(link)}<${MailProgress} email=${email} request=${own} select=${select} />`;
+}
+
 /** @param {{ tenantId: string, type: string, id: string }[]} remaining */
 function showRemaining(remaining) {
   return html`
@@ -146,9 +162,16 @@ function invite(tenant) {
       { name: 'email', label: t('Email address'), type: 'email', isRequired: true, isHalf: true },
       roleField(tenant),
     ],
-    body: ({ name, email, local }) => ({ name, email, grants: [grant(local?.role ?? 'viewer', tenant)] }),
-    success: ({ email }) => t('Added {name}.', { name: email }),
-    result: ({ link }) => link && showLink(link),
+    body: ({ name, email, local }) => ({
+      name,
+      email,
+      grants: [grant(local?.role ?? 'viewer', tenant)],
+      keepRoles: true,
+    }),
+    result: (account) =>
+      account.status === 'invited'
+        ? showInvitation(account)
+        : html`<p>${t('{name} already has an account, and now has this role too.', { name: account.email })}</p>`,
   });
 }
 
@@ -160,9 +183,19 @@ function administratorActions(account, tenant) {
   const { id, name } = account;
   const elsewhere = account.grants.filter(({ tenantId }) => tenantId && tenantId !== tenant.id);
   return rowActions(
+    account.status === 'invited' &&
+      action({
+        operation: 'POST /admin/administrators/{administratorId}/invitation',
+        path: { administratorId: id },
+        role: 'admin',
+        label: t('Resend'),
+        description: t('Sends a new link to {email}.', { email: account.email }),
+        result: showInvitation,
+      }),
     action({
       operation: 'PATCH /admin/administrators/{administratorId}',
       path: { administratorId: id },
+      etag: account.etag,
       role: 'admin',
       label: t('Change role'),
       description: account.email,

@@ -12,6 +12,7 @@ import {
   SelectFilter,
   showFinder,
   tabs,
+  useEventMatches,
   useOrganizationMatches,
   useUserMatches,
 } from '../../components/index.js';
@@ -37,7 +38,7 @@ import { CONSOLE_EVENTS, eventTable, TENANT_EVENTS } from './events.js';
 
 const PAGE_SIZE = 50;
 const LIVE_MS = 2000;
-const FILTERS = ['type', 'user', 'actor', 'organization', 'from', 'to'];
+const FILTERS = ['type', 'user', 'email', 'actor', 'organization', 'from', 'to'];
 
 /** @type {{ name: string, label: string, component: (props: Pick<PageProps, 'params'>) => Markup }[]} */
 const TABS = [
@@ -114,10 +115,11 @@ export function AuditLog({ tenant, id: tab, params }) {
 
 /** @param {Pick<PageProps, 'params'> & { isConsole?: boolean }} props */
 function Events({ params, isConsole }) {
-  const { type, user, actor, organization, from, to, cursor, live } = params;
+  const { type, user, email, actor, organization, from, to, cursor, live } = params;
   const body = {
     eventType: type,
     userId: user,
+    email,
     actor,
     organizationId: organization,
     startDate: localTime(from, '00:00:00'),
@@ -133,6 +135,7 @@ function Events({ params, isConsole }) {
     <div class="filters">
       <${SelectFilter} name="type" label=${t('Type')} choices=${typeChoices(isConsole ? CONSOLE_EVENTS : TENANT_EVENTS)} />
       ${!isConsole && pickFilter('user', t('User'), names, (text) => [useUserMatches(text)])}
+      ${!isConsole && pickFilter('email', t('Email address'), names, (text) => [useEventMatches(text)])}
       ${pickFilter('actor', t('Actor'), names, useActorMatches)}
       ${!isConsole && pickFilter('organization', t('Organization'), names, (text) => [useOrganizationMatches(text)])}
       <${DateFilter} name="from" label=${t('From')} />

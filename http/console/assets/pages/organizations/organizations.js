@@ -28,11 +28,12 @@ import {
   link,
   loginName,
   plural,
+  previewOf,
   request,
   t,
   useQuery,
 } from '../../lib/index.js';
-import { EndingKeys, OrganizationKeys } from '../access-keys.js';
+import { OrganizationKeys } from '../access-keys.js';
 import { Directory } from './directory.js';
 import { RoleMapping } from './role-mapping.js';
 import { roleChoices, roleFilter, roleName, Roles, useRoles } from './roles.js';
@@ -279,6 +280,8 @@ function memberActions(orgId, member, roles) {
     label: t('Change role'),
     description: t('The new role replaces all roles and direct permissions of {name}.', { name }),
     current: member,
+    preview: (_, { role }) =>
+      role && previewOf({ change: 'set_member_role', organizationId: orgId, userId: member.id, role }),
     fields: [{ name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) }],
     success: t('Changed the role of {name}.', { name }),
   });
@@ -304,13 +307,11 @@ function memberActions(orgId, member, roles) {
       label: t('Remove'),
       title: t('Remove member'),
       isDestructive: true,
-      description: [
-        t(
-          '{name} loses access to this organization and keeps the account. They cannot join again by single sign-on until they are invited. A directory that manages them can add them again.',
-          { name },
-        ),
-        html`<${EndingKeys} ...${path} />`,
-      ],
+      description: t(
+        '{name} loses access to this organization and keeps the account. They cannot join again by single sign-on until they are invited. A directory that manages them can add them again.',
+        { name },
+      ),
+      preview: () => previewOf({ change: 'remove_member', organizationId: orgId, userId: member.id }),
       success: t('Removed {name}.', { name }),
     }),
   );

@@ -11,7 +11,7 @@ import {
   subject,
   table,
 } from '../../components/index.js';
-import { action, html, link, request, t, useQuery } from '../../lib/index.js';
+import { action, html, link, previewOf, request, t, useQuery } from '../../lib/index.js';
 
 /** @type {Field<'name' | 'description' | 'permissions'>[]} */
 export const ROLE_FIELDS = [
@@ -151,6 +151,8 @@ function roleActions(organization, role) {
       submitLabel: t('Save'),
       title: t('Edit role'),
       current: role,
+      preview: (_, { permissions }) =>
+        permissions && previewOf({ change: 'update_role', organizationId: organization, role: role.id, permissions }),
       fields: ROLE_FIELDS,
       success: t('Saved {name}.', { name: role.name }),
     }),
@@ -163,6 +165,7 @@ function roleActions(organization, role) {
       title: t('Delete role'),
       isDestructive: true,
       description: t('Members with the role {name} lose its permissions at once.', { name: role.name }),
+      preview: () => previewOf({ change: 'delete_role', organizationId: organization, role: role.id }),
       success: t('Deleted {name}.', { name: role.name }),
     }),
   );

@@ -293,10 +293,12 @@ function secretFields(id, at, isStored) {
   ];
 }
 
-/** @type {FieldOf<'PATCH /tenant'>[]} */
-const OTHER_PROVIDER = [
+/** @type {(providers: Provider[]) => FieldOf<'PATCH /tenant'>[]} */
+const otherProvider = (providers) => [
   {
     name: 'local.id',
+    sentAs: 'settings.oauth',
+    taken: providers.map(({ id }) => id),
     label: t('Name'),
     placeholder: 'keycloak',
     hint: t('It becomes a part of the callback URL.'),
@@ -309,7 +311,7 @@ const OTHER_PROVIDER = [
  * @param {Tenant} tenant
  * @param {string} [builtIn] without one, the form asks for a name and an issuer
  */
-function createProvider({ publicUrl }, builtIn) {
+function createProvider({ publicUrl, providers }, builtIn) {
   const idOf = (/** @type {Values} */ { local }) => builtIn ?? local?.id ?? 'NAME';
   return action({
     operation: 'PATCH /tenant',
@@ -318,7 +320,7 @@ function createProvider({ publicUrl }, builtIn) {
     submitLabel: t('Add provider'),
     icon: logoOf(builtIn ?? 'openid', 'globe'),
     fields: [
-      ...(builtIn ? [] : OTHER_PROVIDER),
+      ...(builtIn ? [] : otherProvider(providers)),
       {
         name: 'local.clientId',
         label: t('Client ID'),
@@ -348,6 +350,11 @@ function addProvider(tenant) {
   };
 }
 
+/** @type {(tenant: Tenant, provider: Provider) => boolean} */
+const hasSecret = ({ overrides }, { id, source }) =>
+  source === 'cluster' ||
+  ['clientSecret', 'privateKey'].some((name) => overrides.includes(`settings.oauth.${id}.${name}`));
+
 /** @param {{ tenant: Tenant }} props */
 function Providers({ tenant }) {
   const failures = useFailures('provider');
@@ -364,7 +371,13 @@ function Providers({ tenant }) {
         },
         {
           label: t('Status'),
-          cell: ({ id, enabled }) => (enabled ? enabledStatus(failures, id) : status('neutral', t('Disabled'))),
+          cell(provider) {
+            if (!provider.enabled) return status('neutral', t('Disabled'));
+            // An export has no secrets, so each provider of a copy lacks its own.
+            const isFailing = failures?.some(({ id }) => id === provider.id);
+            if (!hasSecret(tenant, provider) && !isFailing) return status('warn', t('No secret'));
+            return enabledStatus(failures, provider.id);
+          },
         },
         { label: t('Callback URL'), cell: ({ callbackUrl }) => html`<${Id} value=${callbackUrl} />` },
         { label: t('Actions'), isActions: true, cell: (provider) => providerActions(tenant, provider) },
@@ -376,12 +389,10 @@ function Providers({ tenant }) {
  * @param {Tenant} tenant
  * @param {Provider} provider
  */
-function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
-  const { settings, overrides } = tenant;
+function providerActions(tenant, provider) {
+  const { id, name, enabled, source, callbackUrl } = provider;
+  const { settings } = tenant;
   const question = () => lastMethodQuestion(tenant, { withoutProvider: id });
-  const hasSecret =
-    source === 'cluster' ||
-    ['clientSecret', 'privateKey'].some((name) => overrides.includes(`settings.oauth.${id}.${name}`));
   const own = settings.oauth[id];
   // Another issuer does not inherit the trust.
   const isSameIssuer = (/** @type {Values} */ values) =>
@@ -403,7 +414,7 @@ function providerActions(tenant, { id, name, enabled, source, callbackUrl }) {
         isRequired: source !== 'cluster' && !own?.nativeClientIds.length,
         before: () => callbackField(callbackUrl),
       },
-      ...secretFields(id, `settings.oauth.${id}`, hasSecret),
+      ...secretFields(id, `settings.oauth.${id}`, hasSecret(tenant, provider)),
       { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
       { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
       {

@@ -129,8 +129,6 @@ function TextsOfLanguage({ tenant, params: { language = 'en', search = '', curso
 
 /** @param {{ language: string }[]} present */
 function addLanguage(present) {
-  // The request would replace the texts of a present language.
-  const pattern = `(?!(${present.map(({ language }) => language).join('|')})$)[a-z]{2,3}(-[A-Z][a-z]{3})?(-[A-Z]{2})?`;
   return action({
     operation: 'PUT /tenant/texts/{language}',
     pathOf: ({ local }) => ({ language: local?.language ?? 'nl' }),
@@ -138,7 +136,15 @@ function addLanguage(present) {
     label: t('Add language'),
     icon: 'plus',
     fields: [
-      { name: 'local.language', label: t('Language tag'), placeholder: 'nl', pattern, isRequired: true, isHalf: true },
+      {
+        name: 'local.language',
+        label: t('Language tag'),
+        placeholder: 'nl',
+        pattern: '[a-z]{2,3}(-[A-Z][a-z]{3})?(-[A-Z]{2})?',
+        taken: present.map(({ language }) => language),
+        isRequired: true,
+        isHalf: true,
+      },
       { name: 'local.name', label: t('Name'), placeholder: 'Nederlands', isRequired: true, isHalf: true },
     ],
     body: ({ local }) => ({ texts: { language_name: local?.name } }),
@@ -170,6 +176,7 @@ export function TextEditor({ tenant, saved: { language, texts, defaults }, name,
     current,
     fields: entries.map(({ key, label, type, index, original, known }) => ({
       name: /** @type {const} */ (`local.${index}`),
+      sentAs: `texts.${key}`,
       label,
       type,
       hint: known.length > 0 && t('Placeholders: {names}', { names: known.join(', ') }),

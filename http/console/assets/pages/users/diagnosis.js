@@ -5,11 +5,17 @@ import { useState } from 'preact/hooks';
 import { actionButton, Card, Notice, Pending, time } from '../../components/index.js';
 import { fill, html, link, request, t, useQuery } from '../../lib/index.js';
 import { methodName } from '../audit/events.js';
+import { mailNotice } from '../email/last-mail.js';
 import { failureText } from '../organizations/single-sign-on.js';
 import { approveUser } from './list.js';
 
 /** @type {Record<string, string>} The page with the rule behind a code. */
-const RULES = { login_method_disabled: 'sign-in/methods' };
+const RULES = {
+  login_method_disabled: 'sign-in/methods',
+  mail_not_configured: 'email/delivery',
+  provider_disabled: 'sign-in/providers',
+  provider_failing: 'sign-in/providers',
+};
 
 /** @type {(page: string, label: string) => Markup} */
 const open = (page, label) => html`<a class="button plain small" href=${link(page)}>${label}</a>`;
@@ -48,7 +54,7 @@ function withWarning(reactivate, blockers) {
  * @param {import('./user.js').UserActions} actions
  */
 export function diagnosis(blockers, account, actions) {
-  const { user, organizations, codesLockedUntil, lastFailedLogin, lastConnectionFailure } = account;
+  const { user, organizations, codesLockedUntil, lastFailedLogin, lastConnectionFailure, lastMail } = account;
   /** @type {Record<string, Action>} */
   const remedies = {
     // A disabled LDAP connection has this code too.
@@ -57,6 +63,9 @@ export function diagnosis(blockers, account, actions) {
     account_locked: actions.unlock,
     invalid_credentials: actions.sendMail,
     email_not_verified: actions.sendMail,
+    link_paused: actions.sendMail,
+    passkey_paused: actions.sendMail,
+    mail_rejected: actions.createPasswordLink,
     ...(!user.email && !user.hasPassword && { login_method_disabled: actions.createPasswordLink }),
   };
   const findings = blockers.map((blocker) => {
@@ -82,10 +91,14 @@ export function diagnosis(blockers, account, actions) {
       time: time(lastFailedLogin.at),
       method: `${methodName(lastFailedLogin.method)}${reason ? ` (${reason})` : ''}`,
     });
+  // A user with a password has no blocker, but may be waiting for a reset.
+  const lostMail = lastMail && ['retrying', 'failed'].includes(lastMail.status) && lastMail;
+  const mail =
+    lostMail && !blockers.some(({ code }) => code === 'mail_rejected') && mailNotice(lostMail, user.email ?? '');
   return html`
     <div class="ways">
-      ${findings}
-      ${user.status === 'active' && html`<${Refusals} user=${user} canSignIn=${findings.length === 0} actions=${actions} />`}
+      ${findings}${mail}
+      ${user.status === 'active' && html`<${Refusals} user=${user} canSignIn=${findings.length === 0 && !mail} actions=${actions} />`}
       ${failure && html`<${Notice} tone="neutral">${failure}<//>`}
       ${lastConnectionFailure && !blockers.some(({ connectionId }) => connectionId) && connectionNotice(lastConnectionFailure)}
     </div>`;

@@ -37,6 +37,7 @@ import {
 } from '../../lib/index.js';
 import { UserKeys } from '../access-keys.js';
 import { eventTable } from '../audit/events.js';
+import { MailProgress } from '../email/last-mail.js';
 import { roleName } from '../organizations/roles.js';
 import { diagnosis } from './diagnosis.js';
 import { exportUser } from './export.js';
@@ -121,7 +122,7 @@ function Overview({ id, tenant }) {
           empty: { icon: 'building', text: t('The user belongs to no organization.') },
         })}
       <//>
-      <${LatestEvents} userId=${id} />
+      <${LatestEvents} userId=${id} email=${user.email} />
       ${user.status === 'active' && actionCard(t('Impersonation'), [impersonate(tenant, user)])}
       ${actionCard(t('Personal data'), [exportUser(id)])}
       ${actionCard(t('Danger zone'), [user.status !== 'suspended' && actions.suspend, actions.reset, actions.remove])}
@@ -130,9 +131,10 @@ function Overview({ id, tenant }) {
 
 /**
  * Loads the events once they are near the window. The top of the page needs the requests that a page may begin with.
- * @param {{ userId: string }} props
+ * The address also finds those without a user, such as its invitations and undelivered emails.
+ * @param {{ userId: string, email: string | null }} props
  */
-function LatestEvents({ userId }) {
+function LatestEvents({ userId, email }) {
   const element = useRef(/** @type {HTMLElement | null} */ (null));
   const [isNear, setNear] = useState(false);
   useEffect(() => {
@@ -142,8 +144,9 @@ function LatestEvents({ userId }) {
     if (element.current) observer.observe(element.current);
     return () => observer.disconnect();
   }, []);
-  const events = useQuery(isNear ? request('POST /audit/events', { body: { userId, limit: 8 } }) : undefined);
-  const all = html`<a class="button plain small" href=${link('audit', { user: userId })}>${t('View all')}</a>`;
+  const body = { ...(email ? { email } : { userId }), limit: 8 };
+  const events = useQuery(isNear ? request('POST /audit/events', { body }) : undefined);
+  const all = html`<a class="button plain small" href=${link('audit', email ? { email } : { user: userId })}>${t('View all')}</a>`;
   return html`
     <div ref=${element}>
       <${Card} title=${t('Latest events')} actions=${all}>${isNear && eventTable(events, { cursor: false })}<//>
@@ -201,6 +204,11 @@ function userActions(user, settings) {
   const endsSessions = plural(user.sessionCount, 'Ends {count} session.', 'Ends {count} sessions.');
   // A dialog covers the page, whose heading may have scrolled away.
   const naming = (/** @type {string} */ label) => ({ label, title: `${label}: ${loginName(user)}` });
+  const overview = request('GET /users/{userId}/overview', { path });
+  const followMail = () =>
+    html`<${MailProgress} email=${user.email} request=${overview} select=${(/** @type {Account} */ { lastMail }) => lastMail} />`;
+  /** @type {(change: 'delete' | 'suspend' | 'reset' | 'reset_mfa') => Action['preview']} */
+  const preview = (change) => () => request('GET /users/{userId}/preview', { path, query: { change } });
   return {
     edit: action({
       operation: 'PATCH /users/{userId}',
@@ -219,7 +227,15 @@ function userActions(user, settings) {
           hint: t('Applications may rely on it to identify the user.'),
         },
         { name: 'locale', label: t('Email language'), placeholder: 'en', isHalf: true },
-        { name: 'email', label: t('Email address'), type: 'email', isHalf: true },
+        {
+          name: 'email',
+          label: t('Email address'),
+          type: 'email',
+          isHalf: true,
+          hint:
+            user.pendingEmail &&
+            t('The user is changing it to {email}. Another address ends that change.', { email: user.pendingEmail }),
+        },
         { name: 'phoneNumber', label: t('Phone number'), isHalf: true },
         { name: 'avatar', label: t('Picture URL'), type: 'url', isHalf: true },
         { name: 'externalId', label: t('External ID'), isHalf: true },
@@ -289,7 +305,7 @@ function userActions(user, settings) {
         'The email contains a link to set a password. The link expires in seven days, and replaces any earlier one.',
       ),
       obstacle: user.status === 'suspended' ? t('A suspended user receives no emails.') : undefined,
-      success: t('Email sent to {email}.', { email: loginName(user) }),
+      result: followMail,
     }),
     setPassword: action({
       operation: 'PATCH /users/{userId}',
@@ -312,7 +328,7 @@ function userActions(user, settings) {
       obstacle: user.status === 'suspended' ? t('A suspended user receives no emails.') : undefined,
       initial: { kind: kinds[0]?.value },
       fields: [{ name: 'kind', label: t('Kind of email'), type: 'radios', choices: kinds }],
-      success: t('Email sent to {email}.', { email: loginName(user) }),
+      result: followMail,
     }),
     createPasswordLink: action({
       operation: 'POST /users/{userId}/password-link',
@@ -348,6 +364,7 @@ function userActions(user, settings) {
       ...naming(t('Reset second factor')),
       isDestructive: true,
       description: `${t('Removes the app, backup codes and all passkeys, and emails the user.')} ${endsSessions}`,
+      preview: preview('reset_mfa'),
       success: t('Second factor removed.'),
     }),
     endSessions: action({
@@ -366,6 +383,7 @@ function userActions(user, settings) {
       ...naming(t('Suspend user')),
       isDestructive: true,
       description: `${t('Blocks every login until you reactivate the user.')} ${endsSessions}`,
+      preview: preview('suspend'),
       success: t('User suspended.'),
     }),
     reset: action({
@@ -386,6 +404,7 @@ function userActions(user, settings) {
       ].join(' '),
       obstacle: user.ldapConnectionId ? t('Change this in the LDAP directory.') : undefined,
       confirmation: fullName(user) || loginName(user),
+      preview: preview('reset'),
       success: t('Account reset.'),
     }),
     remove: action({
@@ -396,6 +415,7 @@ function userActions(user, settings) {
       isDestructive: true,
       description: `${t('Permanently erases the account and its personal data.')} ${endsSessions}`,
       confirmation: fullName(user) || loginName(user),
+      preview: preview('delete'),
       success: t('Deleted {name}.', { name: loginName(user) }),
       next: () => link('users'),
     }),
