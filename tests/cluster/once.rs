@@ -66,9 +66,9 @@ async fn each_command_takes_effect_once_although_its_reply_is_lost() {
         assert_eq!(count_events(node, "/admin/audit/events", event_type).await, 1, "{event_type}");
     }
 
-    let user = node.register("ada").await;
+    node.api.registration("ada@example.com", PASSWORD).await.expect_ok(201);
     cluster.node(1).configure(json!({ "requireVerifiedEmail": true })).await;
-    assert_eq!(node.api.login(&user.email, PASSWORD).await.status, 403);
+    assert_eq!(node.api.login("ada@example.com", PASSWORD).await.status, 403);
     assert_eq!(count_events(node, "/audit/events", "user.login_failed").await, 1);
 }
 
@@ -110,7 +110,7 @@ async fn the_move_of_a_tenant_waits_for_a_running_login_and_admits_others_meanwh
         let leader = cluster.node(cluster.leader_of_the_default_tenant().await);
         let registering = async {
             leader.log.wait_for("the move of a tenant waits for a slow request").await;
-            leader.register("ada").await;
+            leader.api.registration("ada@example.com", PASSWORD).await.expect_ok(201);
         };
         tokio::join!(move_to_another_node(cluster), registering);
     })
