@@ -41,9 +41,7 @@ impl View<'_> {
         let keys = subject_index::message_keys(self, Subject::Address(email))?;
         let ids = keys.iter().filter_map(|key| key.last_chunk().copied());
         let newest = ids.map(MessageId::from_bytes).max();
-        if let Some((id, event)) = self.last_failed_mail(email)?
-            && Some(id) >= newest
-        {
+        if let Some((id, event)) = self.failed_mail(email, newest)? {
             let status_code = event.details.iter().find_map(|(name, detail)| match detail {
                 Detail::Number(code) if name == "statusCode" => u16::try_from(*code).ok(),
                 _ => None,
@@ -66,12 +64,19 @@ impl View<'_> {
         Ok(Some(LastMail { state, created: id.time(), status_code }))
     }
 
-    fn last_failed_mail(&self, email: &str) -> Result<Option<(MessageId, Event)>, StorageError> {
-        let event = self.last_event(&EventFilter {
+    /// The last failure of a mail that is not older than `newest`. An older mail may fail after a newer one.
+    fn failed_mail(
+        &self,
+        email: &str,
+        newest: Option<MessageId>,
+    ) -> Result<Option<(MessageId, Event)>, StorageError> {
+        let filter = EventFilter {
             email: Some(email.into()),
             types: vec![MAIL_FAILED.audit_name.into()],
             ..EventFilter::default()
-        })?;
-        Ok(event.and_then(|event| Some((event.text("mailId")?.parse().ok()?, event))))
+        };
+        let mail_of = |event: &Event| event.text("mailId")?.parse::<MessageId>().ok();
+        let event = self.last_event_where(&filter, |event| mail_of(event) >= newest)?;
+        Ok(event.and_then(|event| Some((mail_of(&event)?, event))))
     }
 }

@@ -130,10 +130,20 @@ impl View<'_> {
 
     /// The newest event that meets the conditions apart from the time, if it is a recent one.
     pub fn last_event(&self, filter: &EventFilter) -> Result<Option<Event>, StorageError> {
+        self.last_event_where(filter, |_| true)
+    }
+
+    /// Like [`Self::last_event`], with a further condition.
+    pub(crate) fn last_event_where(
+        &self,
+        filter: &EventFilter,
+        is_wanted: impl Fn(&Event) -> bool,
+    ) -> Result<Option<Event>, StorageError> {
         let mut candidates = Candidates::of(*self, filter, self.sequences_between(None, None)?)?;
         for _ in 0..INSPECTED {
             let Some(sequence) = candidates.pop_to_read()? else { break };
-            if let Some(event) = self.get::<Event>(sequence)?.filter(|one| filter.matches(one)) {
+            let event = self.get::<Event>(sequence)?;
+            if let Some(event) = event.filter(|one| filter.matches(one) && is_wanted(one)) {
                 return Ok(event.shown_to(filter.organization));
             }
         }

@@ -1,6 +1,7 @@
 //! Failed mails, and failures of dependencies.
 
 use super::*;
+use crate::features::last_mail::MailState;
 use crate::frame::outbox::{FailedAttempt, Message, Remove};
 use crate::identity::failures::{Dependency, DependencyFailure, RecordFailedMail, RecordResult};
 
@@ -30,6 +31,21 @@ fn an_invitation_shows_the_failure_of_its_last_mail() {
     }
     world.propose(rejection(&second, 550)).expect("a record");
     assert_eq!((shown(&world), world.count_events("mail.failed")), (None, 2));
+}
+
+#[test]
+fn the_last_mail_stays_failed_if_an_older_one_fails_after_it() {
+    let mut world = World::with_organization(&[]);
+    let [older, newer] = [50, 51].map(|token| invite(9, MEMBER, token));
+    let id = world.act(acting(1), older.clone()).expect("an invitation").id;
+    let Invite { mail, limit, .. } = newer.clone();
+    world.act(acting(1), ResendInvitation { id, mail, limit }).expect("a new mail");
+    for (mail, status_code) in [(&newer, 550), (&older, 554)] {
+        world.propose(rejection(mail, status_code)).expect("a record");
+        let last = world.view().last_mail(&newer.invitation.email).expect("no fault");
+        let last = last.expect("a mail");
+        assert_eq!((last.state, last.status_code), (MailState::Failed, Some(550)));
+    }
 }
 
 #[test]
