@@ -5,7 +5,6 @@ use janua_actors::request::context::Context;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
 use janua_state::identity::role_mapping::{Remapping, RoleMapping, SetRoleMapping};
-use janua_state::identity::roles::RoleId;
 
 /// The role mappings of a tenant's organizations.
 #[derive(Clone, Copy)]

@@ -13,7 +13,7 @@ use janua_state::identity::groups::Scope;
 use janua_state::identity::organizations::{DirectoryStatus, Organization};
 use serde::{Deserialize, Serialize};
 
-use super::{CurrentScimToken, ScimToken, skipped_members};
+use super::{ScimToken, skipped_members};
 
 const TOKEN_ENDED: &str =
     "The token that the directory uses has ended. Enter a new SCIM token there";
@@ -48,10 +48,7 @@ pub(crate) fn status(
     now: Timestamp,
 ) -> Result<DirectoryStatus, StorageError> {
     let state = view.get::<DirectoryState>(organization)?.unwrap_or_default();
-    let current = view.get::<CurrentScimToken>(organization)?;
-    let token = current.map_or(Ok(None), |token| ScimToken::live(view, token.current, now))?;
     Ok(DirectoryStatus {
-        token_author: token.and_then(|token| token.author),
         has_lost_token: state.has_lost_token,
         failure: state.failure(view, organization, now)?.map(|failure| failure.cause),
     })

@@ -16,8 +16,6 @@ const MIN_GLOBAL_ID_LENGTH: usize = 16;
 /// The state of a directory, for the owners of its organization.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DirectoryStatus {
-    /// The owner with whose role the present token ends.
-    pub token_author: Option<UserId>,
     /// True if the token has ended with its author's role, and nobody has issued another.
     pub has_lost_token: bool,
     /// The cause, if the directory is failing.
