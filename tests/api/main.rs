@@ -46,6 +46,7 @@ mod password_reset;
 mod passwords;
 mod phones;
 mod pictures;
+mod previews;
 mod role_mapping;
 mod roles;
 mod saml;

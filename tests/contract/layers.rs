@@ -122,6 +122,7 @@ const HTTP_LAYERS: [&[&str]; 4] = [
         "configuration",
         "endpoint",
         "openapi",
+        "preconditions",
         "streams",
         "types",
     ],

@@ -4,10 +4,10 @@ use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
-use janua_state::composition::preview::Preview;
+use janua_state::composition::previews::Preview;
 use janua_state::frame::command::{ApplyError, Command};
 use janua_state::frame::context::ApplyContext;
-pub use janua_state::identity::preview::{Consequences, RoleChange};
+pub use janua_state::identity::previews::{Consequences, RoleChange};
 use janua_state::identity::users::DeleteOwnAccount;
 
 type Change = Box<dyn FnOnce(&mut ApplyContext<'_, '_>) -> Result<(), ApplyError> + Send>;

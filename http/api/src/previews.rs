@@ -29,14 +29,13 @@ use crate::single_sign_on::parse_roles;
 pub struct AccountPreviewQuery {
     /// The change, by the name of its endpoint.
     #[garde(skip)]
-    #[schema(inline)]
     change: AccountChange,
 }
 
 /// A change of an account.
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-enum AccountChange {
+pub enum AccountChange {
     Delete,
     Suspend,
     Reset,
@@ -54,7 +53,6 @@ enum AccountChange {
 pub struct PreviewRequest {
     /// The kind of change.
     #[garde(skip)]
-    #[schema(inline)]
     change: RightsChange,
     /// Id of the organization. Only the change of a tenant role has none.
     #[garde(length(max = 100))]
@@ -78,7 +76,7 @@ pub struct PreviewRequest {
 /// A change of members or roles.
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-enum RightsChange {
+pub enum RightsChange {
     RemoveMember,
     SetMemberRole,
     UpdateRole,
@@ -188,7 +186,7 @@ pub struct Demotion {
     #[schema(example = "bob@example.com")]
     name: String,
     /// Display names of the present roles.
-    #[schema(example = json!(["Admin"]))]
+    #[schema(example = json!(["Administrator"]))]
     before: Vec<String>,
     /// Display names of the roles after the change.
     #[schema(example = json!(["Viewer"]))]

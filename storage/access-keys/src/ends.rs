@@ -11,7 +11,7 @@ use janua_state::frame::notice::Item;
 use janua_state::frame::view::View;
 use janua_state::identity::callbacks::Callbacks;
 use janua_state::identity::organizations::{Withdrawal, credential_withdrawal};
-use janua_state::identity::preview::Consequences;
+use janua_state::identity::previews::Consequences;
 use janua_state::identity::sessions::{EndReason, ProviderEnd};
 
 use crate::key::{OrganizationKey, ProviderKey, UserKey};

@@ -11,7 +11,6 @@ use utoipa::ToSchema;
 pub struct LastMail {
     /// `sent` once the mail server has accepted it, `queued` before the first attempt, `retrying` after a failed one, and
     /// `failed` if it was given up. Without a mail server, it is `stored` for the operator.
-    #[schema(inline)]
     status: MailStatus,
     /// Status code with which the mail server has refused it; otherwise `null`.
     #[schema(example = 550)]
@@ -23,7 +22,7 @@ pub struct LastMail {
 /// The state of an email.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-enum MailStatus {
+pub enum MailStatus {
     Sent,
     Queued,
     Retrying,

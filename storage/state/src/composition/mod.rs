@@ -2,7 +2,7 @@
 
 mod change_notices;
 mod pending_changes;
-pub mod preview;
+pub mod previews;
 pub mod state_machine;
 
 use crate::cluster::{self, backups, moves, restores, tenant_registry};

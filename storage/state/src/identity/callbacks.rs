@@ -20,7 +20,7 @@ use crate::frame::view::View;
 use crate::identity::applications::{ApplicationRules, PersonalKey};
 use crate::identity::failures::DependencyFailure;
 use crate::identity::organizations::{DirectoryStatus, Member, Withdrawal};
-use crate::identity::preview::Consequences;
+use crate::identity::previews::Consequences;
 use crate::identity::reset::ResetCause;
 use crate::identity::sessions::{EndReason, Login, ProviderEnd, Session};
 use crate::identity::users::{LdapIdentity, User};

@@ -19,7 +19,7 @@ mod notices;
 pub mod organizations;
 pub mod passwords;
 pub mod pictures;
-pub mod preview;
+pub mod previews;
 pub mod proofs;
 pub mod reset;
 pub mod role_mapping;

@@ -18,7 +18,7 @@ use crate::frame::job::{QueuedJob, RunJobs};
 use crate::frame::record::{self, Record};
 use crate::frame::view::View;
 use crate::identity::organizations::Removal;
-use crate::identity::preview::Consequences;
+use crate::identity::previews::Consequences;
 use crate::identity::users::Erasure;
 
 /// Maximum number of steps of background jobs that a preview runs.
