@@ -25,7 +25,8 @@ use crate::support::{TestResponse, complete};
 use crate::test_server::TestServer;
 
 /// The endpoints that need a scope for writing and record no event, each with the reason.
-const WITHOUT_EVENT: [(&str, &str); 9] = [
+const WITHOUT_EVENT: [(&str, &str); 10] = [
+    ("POST /tenant/previews", "a preview changes nothing"),
     ("POST /hooks/x/test", "a test changes nothing"),
     ("POST /ldap-connections/x/test", "a test changes nothing"),
     ("POST /tenant/mail/test", "a test changes nothing"),

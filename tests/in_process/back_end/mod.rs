@@ -1,9 +1,11 @@
 //! The requests of a product's back end: lookups, its own fields of organizations, and its permissions.
 
 mod account_pages;
+mod addresses;
 mod audit_names;
 mod audit_origins;
 mod audit_page;
+mod audit_sentences;
 mod configuration;
 mod document_keys;
 mod environments;
@@ -12,12 +14,14 @@ mod joining;
 mod keys;
 mod lookups;
 mod permissions;
+mod previews;
 mod product_events;
 mod storage;
 mod tenant;
 mod tenant_roles;
 mod user_lists;
 mod user_support;
+mod versions;
 mod visitors;
 
 use http::Request;

@@ -104,7 +104,7 @@ async fn support_sends_mails_within_the_limits_and_sees_no_link() {
 }
 
 /// Sends the resource of Bob from the directory of Acme.
-async fn provision_bob(product: &Product, is_active: bool) {
+pub(super) async fn provision_bob(product: &Product, is_active: bool) {
     let request = http::Request::put(format!("/scim/v2/Users/{}", product.bob.id))
         .header("x-api-key", &product.server.secret)
         .header("x-organization-id", &product.acme);

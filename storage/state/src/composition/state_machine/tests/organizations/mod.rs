@@ -139,7 +139,7 @@ fn a_transfer_replaces_the_owner() {
     assert_eq!((world.role_of(ALICE), world.role_of(BOB)), (ADMIN, OWNER));
     assert!(world.act(Principal::Operator, transfer(CAROL)).is_ok());
     assert_eq!((world.role_of(BOB), world.role_of(CAROL)), (ADMIN, OWNER));
-    assert!(world.act(acting(CAROL), transfer(CAROL)).is_ok());
+    assert_eq!(world.act(acting(CAROL), transfer(CAROL)).err(), Some(Rejection::TransferToSelf));
     assert_eq!(world.role_of(CAROL), OWNER);
 }
 

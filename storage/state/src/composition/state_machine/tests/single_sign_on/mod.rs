@@ -234,3 +234,24 @@ fn a_test_login_is_recorded_and_creates_no_account() {
     assert_eq!(world.count::<TestLogin>(), 1);
     assert!(world.view().user_by_email("alice@acme1.example").expect("no fault").is_none());
 }
+
+#[test]
+fn a_test_login_reports_the_result_of_a_real_one() {
+    use crate::identity::organizations::{RemoveMember, SetRole};
+    use crate::identity::single_sign_on::TestResult;
+
+    let test = |world: &mut World| {
+        world.pass(HOUR);
+        let login = Ok(employee(1, "alice"));
+        let attributes = Default::default();
+        world.propose(RecordTestLogin { connection: connection(1), login, attributes }).ok();
+        world.list::<TestLogin>((organization(1), connection(1))).pop().expect("a test").result
+    };
+    let mut world = World::with_connections();
+    world.enter(5, employee(1, "alice")).expect("a login");
+    world.set_up(1, SetRole { user: user(5), role: Some(ADMIN), permissions: None });
+    assert_eq!(test(&mut world), TestResult::Accepted(vec![ADMIN]));
+    world.set_up(1, RemoveMember { user: user(5) });
+    assert!(matches!(test(&mut world), TestResult::Refused(rule) if rule.contains("removed")));
+    assert_eq!(world.role_in(1, 5), None);
+}
