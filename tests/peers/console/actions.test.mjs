@@ -426,7 +426,11 @@ test('the form of a new provider stays until the page has reloaded', async () =>
   await visitor.fill(dialog, { 'Client ID': 'id', 'Client secret': 'secret' });
   // The providers arrive first, and the dialog waits for this last request.
   const held = Promise.withResolvers();
-  await page.route('**/tenant/failures', (route) => held.promise.then(() => route.continue()), { times: 1 });
+  // The form also reads the page before it saves.
+  const saved = page.waitForRequest((request) => request.method() === 'PATCH');
+  let release = Promise.resolve();
+  void saved.then(() => (release = held.promise));
+  await page.route('**/tenant/failures', (route) => release.then(() => route.continue()));
   await dialog.locator('footer button').last().click();
   await page.locator('tr', { hasText: 'Twitch' }).waitFor();
   // The dialog receives the new choices in an effect, which runs after the next frame.
@@ -434,6 +438,7 @@ test('the form of a new provider stays until the page has reloaded', async () =>
   const forms = await dialog.locator('form').count();
   held.resolve();
   await dialog.waitFor({ state: 'detached' });
+  await page.unrouteAll({ behavior: 'wait' });
   assert.equal(forms, 1);
 });
 
