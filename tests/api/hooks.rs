@@ -158,7 +158,7 @@ async fn hosted_pages_show_the_message_and_name_the_client() {
             .await;
         by_password.go_to(&by_password.link("/ui/sign-up")).await;
         by_password
-            .post_form("/ui/sign-up", &[("email", "eve@example.com"), ("password", PASSWORD)])
+            .submit("/ui/sign-up", &[("email", "eve@example.com"), ("password", PASSWORD)])
             .await;
         for visitor in [by_provider, by_password] {
             visitor.expect_text("Ask &#60;Ada&#62;");

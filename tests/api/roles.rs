@@ -302,7 +302,7 @@ async fn the_hosted_pages_give_a_member_with_every_permission_no_more_than_the_a
         (settings, settings, "connect"),
     ] {
         browser.go_to(page).await;
-        browser.post_form(form, &[("action", action), ("role", "owner")]).await;
+        browser.submit(form, &[("action", action), ("role", "owner")]).await;
         assert_eq!(browser.page.status, 403, "{action}: {}", browser.page.text);
     }
 }

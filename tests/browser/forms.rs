@@ -63,7 +63,7 @@ async fn a_too_long_password_gets_a_specific_message() {
     let mut visitor = Visitor::open(&node, "/ui/sign-up").await;
     for length in [257, 4097] {
         let fields = [("email", "alice@example.com"), ("password", &"x".repeat(length))];
-        visitor.post_form("/ui/sign-up", &fields).await;
+        visitor.submit("/ui/sign-up", &fields).await;
         visitor.expect_text("Use at most 256 characters.");
     }
 }
@@ -138,7 +138,7 @@ async fn a_login_redirects_only_to_allowed_uris() {
         // The same if only the form contains the value.
         visitor.go_to("/ui/sign-in").await;
         visitor.page.text = visitor.page.text.replace("/ui/sign-in\"", &format!("{path}\""));
-        visitor.post_form("/ui/sign-in", &[("email", "a@example.com"), ("password", "x")]).await;
+        visitor.submit("/ui/sign-in", &[("email", "a@example.com"), ("password", "x")]).await;
         assert_eq!(visitor.page.status, 400, "{elsewhere}");
         assert_eq!(visitor.page.header("refresh"), "");
     }
@@ -150,7 +150,7 @@ async fn form_errors_are_beside_their_fields_and_other_values_remain() {
     let mut visitor = Visitor::open(&node, "/ui/sign-up").await;
     let name = "\"><script>alert(1)</script>";
     let fields = [("email", "nobody"), ("password", "Wrong-river-11!"), ("firstName", name)];
-    visitor.post_form("/ui/sign-up", &fields).await;
+    visitor.submit("/ui/sign-up", &fields).await;
     assert_eq!(visitor.page.status, 400);
     visitor.expect_text("<title>Error: Create your account – Janua</title>");
     visitor.expect_text("role=\"alert\"");
@@ -160,18 +160,16 @@ async fn form_errors_are_beside_their_fields_and_other_values_remain() {
     );
     assert!(!visitor.page.text.contains("<script>alert"), "{}", visitor.page.text);
     assert!(!visitor.page.text.contains("Wrong-river"), "the password came back");
-    visitor.post_form("/ui/sign-up", &[("email", "a@example.com"), ("password", "short")]).await;
+    visitor.submit("/ui/sign-up", &[("email", "a@example.com"), ("password", "short")]).await;
     assert_eq!(visitor.page.status, 422);
     visitor.expect_text("Use at least 8 characters.");
-    visitor
-        .post_form("/ui/sign-up", &[("email", "a@example.com"), ("password", "password1")])
-        .await;
+    visitor.submit("/ui/sign-up", &[("email", "a@example.com"), ("password", "password1")]).await;
     visitor.expect_text("This password is too easy to guess.");
-    visitor.post_form("/ui/sign-up", &[]).await;
+    visitor.submit("/ui/sign-up", &[]).await;
     visitor.expect_text("Enter your email address.");
     visitor.expect_text("Enter a password.");
     node.register("bob").await;
-    visitor.post_form("/ui/sign-up", &[("email", "bob@example.com"), ("password", PASSWORD)]).await;
+    visitor.submit("/ui/sign-up", &[("email", "bob@example.com"), ("password", PASSWORD)]).await;
     assert_eq!(visitor.page.status, 409);
     visitor.expect_text("An account with this email address already exists.");
 }
@@ -185,9 +183,7 @@ async fn pages_do_not_reveal_accounts() {
     for name in ["alice", "nobody"] {
         let email = format!("{name}@example.com");
         visitor.go_to("/ui/sign-in").await;
-        visitor
-            .post_form("/ui/sign-in", &[("email", &email), ("password", "Wrong-river-11!")])
-            .await;
+        visitor.submit("/ui/sign-in", &[("email", &email), ("password", "Wrong-river-11!")]).await;
         let mut responses = vec![(visitor.page.status, visitor.page.text.replace(name, "NAME"))];
         for (page, action) in
             [("/ui/forgot", "/ui/forgot"), ("/ui/magic-link", "/ui/magic-link/send")]
@@ -269,11 +265,11 @@ async fn opening_a_mailed_link_does_not_consume_it() {
     session_of(&node, &code_of(&reader)).await.expect_active().await;
     reader.expect_signed_in().await;
     reader.page = page;
-    reader.post_form("/ui/magic-link", &[]).await;
+    reader.submit("/ui/magic-link", &[]).await;
     assert_eq!(reader.page.status, 401);
     reader.expect_text("This link has already been used.");
     let mut broken = Visitor::open(&node, "/ui/magic-link?token=ml_1_nonsense").await;
-    broken.post_form("/ui/magic-link", &[]).await;
+    broken.submit("/ui/magic-link", &[]).await;
     broken.expect_text("The link is invalid or has expired.");
 }
 
@@ -289,7 +285,7 @@ async fn a_forgotten_password_is_reset() {
     visitor.go_to(&link).await;
     visitor.expect_heading("Choose a new password");
     let mut other_tab = Visitor::open(&node, &link).await;
-    visitor.post_form("/ui/reset", &[("password", "password1")]).await;
+    visitor.submit("/ui/reset", &[("password", "password1")]).await;
     visitor.expect_text("This password is too easy to guess.");
     visitor.submit("/ui/reset", &[("password", "Eight-loud-rivers-93!")]).await;
     visitor.expect_heading("Your password has been changed");
@@ -298,7 +294,7 @@ async fn a_forgotten_password_is_reset() {
     visitor.go_to(&link).await;
     visitor.expect_text("This link has already been used.");
     assert!(!visitor.page.text.contains(r#"type="password""#));
-    other_tab.post_form("/ui/reset", &[("password", "Nine-loud-rivers-94!")]).await;
+    other_tab.submit("/ui/reset", &[("password", "Nine-loud-rivers-94!")]).await;
     other_tab.expect_text("This link has already been used.");
     visitor.go_to("/ui/reset").await;
     visitor.expect_heading("This link is incomplete");

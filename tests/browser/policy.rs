@@ -253,7 +253,7 @@ async fn user_input_is_escaped() {
         assert!(!visitor.page.text.contains("onload='x'"), "{path}: {}", visitor.page.text);
     }
     // The form contains the typed values again, escaped as text.
-    visitor.post_form("/ui/magic-link/send", &[("email", html)]).await;
+    visitor.submit("/ui/magic-link/send", &[("email", html)]).await;
     assert_eq!(visitor.page.status, 400);
     visitor.expect_text("&#60;script&#62;alert(1)");
     assert!(!visitor.page.text.contains("<script>alert"), "{}", visitor.page.text);

@@ -24,10 +24,10 @@ async fn a_code_of_the_app_completes_a_login() {
         !visitor.page.text.contains("tmp_"),
         "the token of the first factor stands on the page"
     );
-    visitor.post_form("/ui/mfa", &[("code", &app.wrong_code())]).await;
+    visitor.submit("/ui/mfa", &[("code", &app.wrong_code())]).await;
     assert_eq!(visitor.page.status, 401);
     visitor.expect_text("Invalid code. Enter a new one.");
-    visitor.post_form("/ui/mfa", &[]).await;
+    visitor.submit("/ui/mfa", &[]).await;
     visitor.expect_text("Enter the code.");
     let code = app.code().await;
     visitor.submit("/ui/mfa", &[("code", &format!(" {code} "))]).await;

@@ -139,7 +139,7 @@ async fn a_question_names_what_ends_and_input_survives_another_language() {
     has_no_barriers(&browser, "the setup links and the token of an organization").await;
 
     let role = json!({ "name": "Sales", "permissions": ["members:read"] });
-    let role = alice.session.post(&format!("{path}/roles"), role).await.text_of("id");
+    let role = alice.session.post("/roles", role).await.text_of("id");
     let key = json!({ "name": "CRM", "role": role });
     alice.session.post(&format!("{path}/access-keys"), key).await.expect_ok(201);
     browser.open(&format!("/ui/organization/roles?role={role}")).await;

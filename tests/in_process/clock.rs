@@ -1,6 +1,6 @@
 //! Tests of a single node whose system clock is temporarily wrong.
 
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -112,7 +112,9 @@ async fn sensitive_changes_on_pages_require_a_recent_login() {
     let post = async |path: &str, fields: &str| {
         let request = Request::post(path).header("cookie", &cookies);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let answer = send(&server.app, request, &format!("formToken={FORM_TOKEN}&{fields}")).await;
+        let answer =
+            send(&server.app, request, &format!("formToken={}&{fields}", form_token(&cookies)))
+                .await;
         answer.header("location").to_owned()
     };
     let provider = json!({ "clientId": "a", "clientSecret": "b", "enabled": true });

@@ -2,16 +2,18 @@
 
 use http::Request;
 use http::request::Builder;
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 use serde_json::json;
 
 use crate::support::{TestResponse, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
-/// Submits a form. The request must have the cookie `janua-form=f`.
+/// Submits a form, with the token for the cookies of the request.
 async fn submit(server: &TestServer, request: Builder, fields: &str) -> TestResponse {
+    let cookies = request.headers_ref().unwrap().get("cookie");
+    let token = form_token(cookies.map_or("", |cookies| cookies.to_str().unwrap()));
     let request = request.header("content-type", "application/x-www-form-urlencoded");
-    send(&server.app, request, &format!("formToken={FORM_TOKEN}&{fields}")).await
+    send(&server.app, request, &format!("formToken={token}&{fields}")).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -24,7 +26,7 @@ async fn pages_work_below_a_path() {
         let page = send(&server.app, Request::get(path), "").await;
         let html = String::from_utf8_lossy(&page.body).into_owned();
         assert_eq!(page.status, 200, "{path}");
-        assert!(html.contains("action=\"/idp/ui/sign-in\""), "{html}");
+        assert!(html.contains("action=\"/idp/ui/sign-in?"), "{html}");
         assert!(!html.contains("=\"/ui/"), "{html}");
         let style = html.split('"').find(|text| text.ends_with(".css")).unwrap();
         assert_eq!(send(&server.app, Request::get(style), "").await.status, 200, "{style}");
@@ -116,7 +118,10 @@ async fn only_a_visitor_who_may_change_a_member_sees_the_page_of_the_member() {
     let fields = format!("organization={acme}&user={user}&action=save&role=viewer");
     let request = Request::post("/ui/organization/member");
     let cookies = server.sign_in("bob@example.com").await;
-    let answer = submit(&server, request.header("cookie", cookies), &fields).await;
+    let answer = submit(&server, request.header("cookie", &cookies), &fields).await;
+    assert_eq!(answer.status, 403, "{answer:?}");
+    let page = Request::get(format!("/ui/organization/member?organization={acme}&user={user}"));
+    let answer = send(&server.app, page.header("cookie", cookies), "").await;
     let members = format!("/ui/organization/members?organization={acme}");
     assert_eq!(answer.header("location"), members, "{answer:?}");
 }

@@ -124,7 +124,7 @@ impl TestServer {
         answer.json()["data"].clone()
     }
 
-    /// Signs in on the hosted page. Returns the `Cookie` header of the browser, whose forms have `FORM_TOKEN`.
+    /// Signs in on the hosted page. Returns the `Cookie` header of the browser.
     pub async fn sign_in(&self, email: &str) -> String {
         let request = Request::post("/ui/sign-in").header("cookie", "janua-form=f");
         let request = request.header("content-type", "application/x-www-form-urlencoded");

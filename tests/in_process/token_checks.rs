@@ -2,7 +2,7 @@
 //!
 //! The counter of allocations is a global allocator. So this test program also shows that the library installs none.
 
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::FutureExt;
@@ -257,9 +257,13 @@ async fn the_check_of_an_application_s_session_costs_at_most_a_tenth_more() {
     manage(&server, "POST", "/clients", client).await;
     let cookies = server.sign_in("bob@example.com").await;
     let path = "/ui/continue?redirect_uri=https://shop.example/auth/callback";
-    let page = Check::new(path, &[("cookie", &cookies), FORM], format!("formToken={FORM_TOKEN}"))
-        .send(&server)
-        .await;
+    let page = Check::new(
+        path,
+        &[("cookie", &cookies), FORM],
+        format!("formToken={}", form_token(&cookies)),
+    )
+    .send(&server)
+    .await;
     let code = json!({ "code": page.header("refresh").split_once("code=").unwrap().1 });
     let of_shop = server.post("/auth/oauth/exchange", code).await.json()["data"].take();
     let mut costs = Vec::new();

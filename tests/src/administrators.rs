@@ -51,9 +51,9 @@ impl Administrator {
     pub async fn redeem(api: &Api, link: &str, email: &str) -> Self {
         let mut visitor = Visitor::of(api, path_of(link)).await;
         let fields = [("name", "Ada"), ("email", email), ("password", PASSWORD)];
-        visitor.post_form("/console/setup", &fields).await;
+        visitor.submit("/console/setup", &fields).await;
         let mut app = app_on(&visitor);
-        visitor.post_form("/console/setup-code", &[("code", &app.code().await)]).await;
+        visitor.submit("/console/setup-code", &[("code", &app.code().await)]).await;
         let api = api.clone();
         let email = email.to_owned();
         let cookie = cookie_of(&visitor);
@@ -65,8 +65,8 @@ impl Administrator {
     pub async fn sign_in(&mut self) {
         let mut visitor = Visitor::of(&self.api, "/console/sign-in").await;
         let fields = [("email", self.email.as_str()), ("password", PASSWORD)];
-        visitor.post_form("/console/sign-in", &fields).await;
-        visitor.post_form("/console/sign-in-code", &[("code", &self.app.code().await)]).await;
+        visitor.submit("/console/sign-in", &fields).await;
+        visitor.submit("/console/sign-in-code", &[("code", &self.app.code().await)]).await;
         self.cookie = cookie_of(&visitor);
     }
 

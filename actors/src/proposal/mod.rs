@@ -149,7 +149,7 @@ impl TenantRef {
         })
     }
 
-    /// Looks the outcome up once no other request with the same `Idempotency-Key` runs, so that only one prepares a command.
+    /// Looks the outcome up once no other request with the same `Idempotency-Key` runs on this node, so that only one prepares.
     fn look_up_alone<'a>(
         &'a self,
         context: &'a Context,

@@ -59,12 +59,6 @@ pub(crate) fn above_form(frame: &Frame, error: Error) -> Error {
     }
 }
 
-/// Explains that the verification of a domain could not look up its record, which is no fault of this server.
-pub fn of_lookup(t: &Texts, error: Error) -> Error {
-    let has_failed = error.code() == Code::ServiceUnavailable && !error.is_outcome_unknown();
-    if has_failed { explained(error, "domain", &t.domain_lookup_failed) } else { error }
-}
-
 impl FormErrors {
     /// Creates an error that concerns no field.
     pub fn general(text: impl Into<String>) -> Self {
@@ -180,6 +174,9 @@ pub fn text(error: &Error, frame: &Frame) -> Option<String> {
     }
     if error.code() == Code::RegistrationDomainNotAllowed {
         return Some(frame.t.error.registration_domain.clone());
+    }
+    if error.is(&Rejection::NameServerFailed) {
+        return Some(frame.t.domain_lookup_failed.clone());
     }
     if error.is(&Rejection::RolesManagedByGroups) {
         return Some(frame.t.member_source_groups_lead.clone());

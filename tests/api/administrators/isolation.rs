@@ -40,7 +40,7 @@ async fn credentials_of_the_console_and_of_tenants_do_not_mix() {
 
     let mut visitor = Visitor::open(&node, "/console/sign-in").await;
     let fields = [("email", ada.email.as_str()), ("password", PASSWORD)];
-    visitor.post_form("/console/sign-in", &fields).await;
+    visitor.submit("/console/sign-in", &fields).await;
     let field = visitor.page.text.split_once(r#"name="firstFactor" value=""#).expect("a token").1;
     let token = field.split('"').next().expect("a token");
     assert_eq!(node.api.send_code(token, &ada.app.code().await).await.status, 401);
@@ -48,7 +48,7 @@ async fn credentials_of_the_console_and_of_tenants_do_not_mix() {
     let alice = node.register("alice").await;
     let mut visitor = Visitor::open(&node, "/console/sign-in").await;
     let fields = [("email", alice.email.as_str()), ("password", PASSWORD)];
-    visitor.post_form("/console/sign-in", &fields).await;
+    visitor.submit("/console/sign-in", &fields).await;
     assert_eq!(visitor.page.status, 401, "{}", visitor.page.text);
     for credential in [node.keys().operator, node.keys().secret, alice.session.access_token] {
         ada.cookie = credential;

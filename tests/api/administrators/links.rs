@@ -97,16 +97,16 @@ async fn a_password_alone_creates_no_account() {
     let node = Node::start().await;
     let mut visitor = Visitor::open(&node, path_of(&printed_link(&node).expect("a link"))).await;
     let fields = |password| [("name", "Ada"), ("email", "ada@example.com"), ("password", password)];
-    visitor.post_form("/console/setup", &fields("short")).await;
+    visitor.submit("/console/setup", &fields("short")).await;
     assert!(!visitor.page.text.contains("otpauth://"), "{}", visitor.page.text);
-    visitor.post_form("/console/setup", &fields(PASSWORD)).await;
+    visitor.submit("/console/setup", &fields(PASSWORD)).await;
     let mut app = app_on(&visitor);
-    visitor.post_form("/console/setup-code", &[("code", &app.wrong_code())]).await;
+    visitor.submit("/console/setup-code", &[("code", &app.wrong_code())]).await;
     assert!(visitor.page.status >= 400, "{}", visitor.page.text);
     let listed = node.operator(Method::GET, ADMINISTRATORS, None).await.expect_ok(200);
     assert_eq!(listed.data()["administrators"], json!([]));
 
-    visitor.post_form("/console/setup-code", &[("code", &app.code().await)]).await;
+    visitor.submit("/console/setup-code", &[("code", &app.code().await)]).await;
     cookie_of(&visitor);
     let cookie = visitor.page.header("set-cookie");
     assert!(cookie.contains("SameSite=Strict") && cookie.contains("Max-Age=43"), "{cookie}");
@@ -125,7 +125,7 @@ async fn a_link_for_an_account_replaces_its_login_methods_and_sessions() {
 
     let mut visitor = Visitor::open(&node, path_of(&link)).await;
     let fields = [("name", "Sam"), ("email", "other@example.com"), ("password", PASSWORD)];
-    visitor.post_form("/console/setup", &fields).await;
+    visitor.submit("/console/setup", &fields).await;
     assert!(visitor.page.status >= 400, "a link keeps the address: {}", visitor.page.text);
 
     let mut after = Administrator::redeem(&node.api, &link, "sam@example.com").await;
@@ -136,8 +136,8 @@ async fn a_link_for_an_account_replaces_its_login_methods_and_sessions() {
 
     let mut visitor = Visitor::open(&node, "/console/sign-in").await;
     let fields = [("email", before.email.as_str()), ("password", PASSWORD)];
-    visitor.post_form("/console/sign-in", &fields).await;
-    visitor.post_form("/console/sign-in-code", &[("code", &before.app.code().await)]).await;
+    visitor.submit("/console/sign-in", &fields).await;
+    visitor.submit("/console/sign-in-code", &[("code", &before.app.code().await)]).await;
     assert_eq!(visitor.cookie("janua-console"), None, "the earlier app");
     after.sign_in().await;
 }

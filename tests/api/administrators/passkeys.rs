@@ -8,7 +8,7 @@ use super::*;
 
 /// Requests the options of a ceremony, like the script of the page.
 pub async fn challenge(visitor: &Visitor, path: &str, fields: &str) -> Value {
-    let token = janua_pages::form::token(visitor.cookie("janua-console-form").expect("a form"));
+    let token = visitor.form_token();
     let request = visitor.request(Method::POST, path).body(format!("formToken={token}{fields}"));
     let request = request.header("Content-Type", "application/x-www-form-urlencoded");
     answer(request).await.expect_ok(200).data().clone()
@@ -22,7 +22,7 @@ pub async fn redeem(node: &Node, link: &str) -> (Visitor, Authenticator) {
     let mut authenticator = Authenticator::new();
     let credential = authenticator.create_passkey(&options).to_string();
     let fields = [("name", "Ada"), ("email", "ada@example.com"), ("credential", &credential)];
-    visitor.post_form("/console/setup", &fields).await;
+    visitor.submit("/console/setup", &fields).await;
     cookie_of(&visitor);
     (visitor, authenticator)
 }
@@ -31,7 +31,7 @@ async fn signs_in(node: &Node, authenticator: &mut Authenticator) -> bool {
     let mut visitor = Visitor::open(node, "/console/sign-in").await;
     let options = challenge(&visitor, "/console/sign-in-challenge", "").await;
     let credential = authenticator.sign(&options).to_string();
-    visitor.post_form("/console/sign-in-passkey", &[("credential", &credential)]).await;
+    visitor.submit("/console/sign-in-passkey", &[("credential", &credential)]).await;
     visitor.cookie("janua-console").is_some()
 }
 
@@ -49,7 +49,7 @@ async fn an_administrator_adds_and_removes_passkeys_and_a_link_replaces_them() {
     let mut second = Authenticator::new();
     let options = challenge(&visitor, "/console/passkey-challenge", "").await;
     let credential = second.create_passkey(&options).to_string();
-    visitor.post_form("/console/passkey", &[("credential", &credential)]).await;
+    visitor.submit("/console/passkey", &[("credential", &credential)]).await;
     let listed = call(&visitor, Method::GET, "/admin/me/passkeys").await.expect_ok(200);
     let [older, newer] = column(&listed, "passkeys", "id")[..] else { panic!("{}", listed.text) };
     call(&visitor, Method::DELETE, &format!("/admin/me/passkeys/{older}")).await.expect_ok(200);

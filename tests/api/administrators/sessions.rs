@@ -77,7 +77,7 @@ async fn wrong_passwords_lock_the_account() {
     let mut visitor = Visitor::open(&node, "/console/sign-in").await;
     for password in ["wrong"; 10].into_iter().chain([PASSWORD]) {
         let fields = [("email", ada.email.as_str()), ("password", password)];
-        visitor.post_form("/console/sign-in", &fields).await;
+        visitor.submit("/console/sign-in", &fields).await;
         assert!(visitor.page.status >= 400, "{}", visitor.page.text);
     }
 }
@@ -89,7 +89,7 @@ async fn a_form_of_another_browser_is_rejected() {
     let mut visitor = Visitor::open(&node, "/console/sign-in").await;
     visitor.forget();
     let fields = [("email", ada.email.as_str()), ("password", PASSWORD)];
-    visitor.post_form("/console/sign-in", &fields).await;
+    visitor.submit("/console/sign-in", &fields).await;
     assert_eq!(visitor.page.status, 403, "{}", visitor.page.text);
 }
 
@@ -120,17 +120,17 @@ async fn a_stranger_cannot_lock_an_administrator_out_of_the_browser_of_the_setup
     let invited = node.operator(Method::POST, ADMINISTRATORS, Some(body)).await.expect_ok(201);
     let mut owner = Visitor::open(&node, path_of(&invited.text_of("link.url"))).await;
     let fields = [("name", "Ada"), ("email", email), ("password", PASSWORD)];
-    owner.post_form("/console/setup", &fields).await;
+    owner.submit("/console/setup", &fields).await;
     let mut app = app_on(&owner);
-    owner.post_form("/console/setup-code", &[("code", &app.code().await)]).await;
+    owner.submit("/console/setup-code", &[("code", &app.code().await)]).await;
     let mut stranger = Visitor::open(&node, "/console/sign-in").await;
     for _ in 0..6 {
-        stranger.post_form("/console/sign-in", &[("email", email), ("password", "wrong")]).await;
+        stranger.submit("/console/sign-in", &[("email", email), ("password", "wrong")]).await;
     }
     assert_eq!(stranger.page.status, 423);
     let former = cookie_of(&owner);
     owner.go_to("/console/sign-in").await;
-    owner.post_form("/console/sign-in", &fields[1..]).await;
-    owner.post_form("/console/sign-in-code", &[("code", &app.code().await)]).await;
+    owner.submit("/console/sign-in", &fields[1..]).await;
+    owner.submit("/console/sign-in-code", &[("code", &app.code().await)]).await;
     assert_ne!(cookie_of(&owner), former);
 }

@@ -66,10 +66,7 @@ fn claims(email: &str) -> Value {
 impl Tab {
     /// Requests the options of a passkey, as the script of the page does.
     pub(super) async fn passkey_options(&self, path: &str) -> Value {
-        let token = encode(&[(
-            "formToken",
-            &janua_pages::form::token(self.0.cookie("janua-form").expect("a cookie")),
-        )]);
+        let token = encode(&[("formToken", self.0.form_token())]);
         answer(with_form(self.0.request(Method::POST, path), token))
             .await
             .expect_ok(200)

@@ -33,11 +33,11 @@ async fn a_signed_in_user_verifies_the_address_and_returns() {
     let waiting = tab.0.link(PAGE);
     tab.open(&waiting).await;
     assert_eq!(node.mails_to(&alice.email).await.len(), 2);
-    tab.decide("allow").await;
-    tab.0.expect_heading("Verify your email");
     tab.submit(PAGE, &[("action", "verify")]).await;
     tab.0.expect_text("We sent you a link.");
     assert_eq!(node.mails_to(&alice.email).await.len(), 3);
+    tab.decide("allow").await;
+    tab.0.expect_heading("Verify your email");
     tab.open(&node.mail_to(&alice.email).await.link).await;
     tab.submit("/ui/verify", &[]).await;
     tab.open(&waiting).await;

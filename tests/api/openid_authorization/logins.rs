@@ -134,6 +134,8 @@ async fn requests_in_two_tabs_do_not_disturb_each_other() {
 
     browser.0.page = first_page;
     browser.sign_in(&alice).await;
+    browser.0.expect_text("Continue as alice@example.com");
+    browser.submit("/ui/continue", &[]).await;
     assert_eq!(browser.answer()["state"], "first");
     assert_eq!(notes.redeem(&browser).await.claim("sid"), second.claim("sid"));
 }

@@ -228,8 +228,11 @@ impl Tab {
 
     async fn follow(&mut self) {
         loop {
-            let location = self.page().header("location");
-            let path = location.strip_prefix(HERE).unwrap_or(location).to_owned();
+            // A redirect with a long address is a page that refreshes at once.
+            let text = &self.page().text;
+            let refresh = text.split("content=\"0;url=").nth(1).and_then(|it| it.split('"').next());
+            let location = refresh.unwrap_or(self.page().header("location"));
+            let path = location.strip_prefix(HERE).unwrap_or(location).replace("&#38;", "&");
             if !path.starts_with('/') {
                 return;
             }

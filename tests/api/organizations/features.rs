@@ -97,7 +97,7 @@ async fn the_hosted_pages_offer_only_the_granted_features() {
         visitor.go_to(link).await;
         assert_eq!(offers(&visitor, "connect"), feature == "sso");
         assert_eq!(offers(&visitor, "issue-scim-token"), feature == "scim");
-        visitor.post_form("/ui/setup", &[("action", other_action)]).await;
+        visitor.submit("/ui/setup", &[("action", other_action)]).await;
         assert_eq!(visitor.page.status, 403);
     }
     grant(&node, &acme, &[]).await;

@@ -79,7 +79,7 @@ async fn a_forced_login_is_not_answered_by_an_earlier_one() {
     for (minutes, reason) in [(2, Value::Null), (4, "time".into())] {
         let request = visitor.request(Method::POST, &path);
         let request = request.header("Content-Type", "application/x-www-form-urlencoded");
-        let token = janua_pages::form::token(visitor.cookie("janua-form").unwrap());
+        let token = janua_tests::visitor::form_token(&visitor.cookie_header());
         visitor.receive(request.body(format!("formToken={token}"))).await;
         let url = visitor.redirect_target().parse().unwrap();
         let login = Login::at(url, &scene.node.api, &scene.connection);

@@ -1,7 +1,7 @@
 //! The IP addresses and user agents that an organization reads in its audit log.
 
 use http::request::Builder;
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 
 use super::*;
 use crate::support::send;
@@ -45,7 +45,7 @@ async fn only_the_tenant_reads_the_origin_of_its_backend() {
     let page = Request::get(format!("/ui/organization/audit?organization={}", product.acme));
     let export = Request::post("/ui/organization/audit")
         .header("content-type", "application/x-www-form-urlencoded");
-    let fields = format!("formToken={FORM_TOKEN}&organization={}", product.acme);
+    let fields = format!("formToken={}&organization={}", form_token(&cookie), product.acme);
     for (request, fields) in [(page, ""), (export, fields.as_str())] {
         let response = send(&product.server.app, request.header("cookie", &cookie), fields).await;
         let shown = String::from_utf8_lossy(&response.body);

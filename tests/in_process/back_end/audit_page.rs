@@ -60,7 +60,12 @@ impl<'a> Reader<'a> {
     pub async fn post(&self, path: &str, fields: &str) -> TestResponse {
         let request = Request::post(path).header("cookie", &self.cookie);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        send(&self.product.server.app, request, &format!("formToken={}&{fields}", form_token(&self.cookie))).await
+        send(
+            &self.product.server.app,
+            request,
+            &format!("formToken={}&{fields}", form_token(&self.cookie)),
+        )
+        .await
     }
 
     pub async fn export(&self, filter: &str) -> TestResponse {
@@ -170,9 +175,8 @@ async fn only_a_member_with_the_permission_sees_the_log_and_its_tab() {
     let eve = Reader::of(&product, "eve").await;
     let members = format!("/ui/organization/members?organization={}", product.acme);
     assert!(!body(&bob.get(&members).await).contains(PATH));
-    for response in [bob.open("").await, bob.export("").await] {
-        assert_eq!(response.header("location"), members);
-    }
+    assert_eq!(bob.open("").await.header("location"), members);
+    assert_eq!(bob.export("").await.status, 403);
     assert_eq!((eve.open("").await.status, eve.export("").await.status), (404, 404));
 
     let role = json!({ "name": "Auditor", "permissions": ["audit:read"] });

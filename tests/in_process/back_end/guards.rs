@@ -1,7 +1,7 @@
 //! The requests behind the guards of an application: access tokens, groups, features and the overview.
 
 use janua_services::jwt::Jwt;
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 
 use super::*;
 use crate::clock::Machine;
@@ -28,8 +28,9 @@ impl Product {
             self.must("POST /clients", json!({ "name": name, "sdk": { "origin": origin } })).await;
         let cookies = self.server.sign_in("bob@example.com").await;
         let request = Request::post(format!("/ui/continue?redirect_uri={origin}/auth/callback"));
-        let request = request.header("cookie", cookies).header("content-type", FORM);
-        let page = send(&self.server.app, request, &format!("formToken={FORM_TOKEN}")).await;
+        let request = request.header("cookie", &cookies).header("content-type", FORM);
+        let page =
+            send(&self.server.app, request, &format!("formToken={}", form_token(&cookies))).await;
         let code = json!({ "code": page.header("refresh").split_once("code=").unwrap().1 });
         (client, token(&data(self.server.post("/auth/oauth/exchange", code).await)))
     }

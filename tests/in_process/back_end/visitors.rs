@@ -1,7 +1,7 @@
 //! The requests that the middleware of an application sends for its visitors.
 
 use janua_services::jwt::Jwt;
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 
 use super::*;
 use crate::clock::Machine;
@@ -175,7 +175,7 @@ async fn an_application_can_demand_the_selection_of_the_only_organization() {
             format!("/ui/continue?redirect_uri=https://shop.example/auth/callback&prompt={prompt}");
         let request = Request::post(path).header("cookie", &cookies);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let fields = format!("formToken={FORM_TOKEN}&organization={organization}");
+        let fields = format!("formToken={}&organization={organization}", form_token(&cookies));
         send(&product.server.app, request, &fields).await.headers.contains_key("refresh")
     };
     assert!(receives_code("", "").await);

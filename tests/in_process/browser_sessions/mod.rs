@@ -2,7 +2,7 @@
 
 mod thieves;
 
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::{FORM_TOKEN, form_token};
 use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine;
@@ -46,8 +46,11 @@ impl<'a> Browser<'a> {
     pub async fn post(&mut self, path: &str, fields: &str) -> TestResponse {
         let form = Request::post(path).header("content-type", "application/x-www-form-urlencoded");
         let tenant = path.split_once("?tenant=").map(|(_, id)| format!("-{id}"));
-        let cookie = &self.cookies[&format!("janua-form{}", tenant.unwrap_or_default())];
-        let body = format!("formToken={}&{fields}", janua_pages::form::token(cookie));
+        let names = ["janua-form", "janua-session"]
+            .map(|name| name.to_owned() + tenant.as_deref().unwrap_or_default());
+        let cookies =
+            names.map(|name| format!("{name}={}", self.cookies.get(&name).map_or("", |it| it)));
+        let body = format!("formToken={}&{fields}", form_token(&cookies.join("; ")));
         self.send(form, &body).await
     }
 
@@ -320,6 +323,7 @@ async fn each_tenant_has_its_own_cookie() {
     browser.cookies.insert(format!("janua-session-{tenant}"), cookie);
     browser.cookies.insert(format!("janua-form-{tenant}"), "g".into());
     assert_eq!(browser.status(&account).await, 401);
+    browser.cookies.remove(&format!("janua-session-{tenant}"));
     let fields = format!("email={ALICE}&password={PASSWORD}");
     browser.post(&format!("/ui/sign-up?tenant={tenant}"), &fields).await;
     assert_eq!((browser.status(&account).await, browser.status("/ui/account").await), (200, 200));

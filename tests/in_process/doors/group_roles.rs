@@ -106,6 +106,9 @@ async fn a_setup_link_maps_a_group_of_the_directory_and_removes_the_mapping() {
     assert_eq!(acme.last_actor("role_changed").await, "setup_link");
 
     staff.submit(SETUP, &[("action", "unmap-group"), ("group", "Engineering")]).await;
+    staff.expect_text(ANN);
+    assert!(acme.ann_has("admin").await);
+    staff.confirm().await;
     staff.expect_text("Mapping removed.");
     assert!(acme.ann_has("member").await);
 }
@@ -166,6 +169,7 @@ async fn an_owner_maps_groups_and_sees_the_failure_of_the_directory() {
     owner.submit(GROUPS, &[("action", "set-default-role"), ("defaultRole", "viewer")]).await;
     owner.expect_text("Default role saved.");
     owner.submit(GROUPS, &map("Sales", "member")).await;
+    owner.confirm().await;
     assert!(acme.ann_has("viewer").await);
     let actor = acme.last_actor("role_mapping_changed").await;
     assert!(actor.starts_with("usr_"));
@@ -191,18 +195,20 @@ async fn the_pages_warn_before_the_first_entry_and_then_offer_no_form_for_the_ro
     let mut stale_tab = owner.clone();
 
     owner.go_to(GROUPS).await;
-    for visitor in [&owner, &acme.open_link().await] {
-        visitor.expect_text("Their invitations and access keys will be revoked");
+    for (visitor, path) in [(&mut acme.open_link().await, SETUP), (&mut owner, GROUPS)] {
+        visitor.submit(path, &map("IT", "admin")).await;
         visitor.expect_text(ANN);
     }
-    owner.submit(GROUPS, &map("IT", "admin")).await;
+    assert!(acme.ann_has("admin").await);
+    owner.confirm().await;
     assert!(!owner.page.text.contains(ANN) && acme.ann_has("member").await);
     owner.go_to("/ui/organization/members").await;
     owner.expect_text("From groups");
     owner.go_to(&page_of_ann).await;
     assert!(!owner.page.text.contains(r#"value="save""#));
     stale_tab.submit(MEMBER, &[("action", "save"), ("role", "admin")]).await;
-    assert_eq!(stale_tab.page.status, 403);
+    stale_tab.expect_text("the page was out of date");
+    assert!(acme.ann_has("member").await);
     assert!(!stale_tab.page.text.contains("work password"));
 }
 

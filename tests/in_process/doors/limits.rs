@@ -55,8 +55,11 @@ async fn other_logins_keep_their_limit_and_single_sign_on_has_one_too() {
         ("ann@acme.example", "", "sso", (200, "sso")),
     ] {
         let mut tab = scene.open(&format!("{SIGN_IN}?provider={connection}")).await;
-        tab.submit(SIGN_IN, &[("email", email), ("password", password), ("action", action)]).await;
-        assert_eq!((tab.page.status, bucket(&tab.page)), expected);
+        let fields = [("email", email), ("password", password), ("action", action)];
+        tab.post_form(SIGN_IN, &fields).await;
+        let response = tab.page.clone();
+        tab.follow().await;
+        assert_eq!((tab.page.status, bucket(&response)), expected);
     }
     for status in [302, 429] {
         let started = scene.api.get(&format!("/auth/sso/{connection}?redirect_uri={PAGE}")).await;
@@ -70,7 +73,7 @@ async fn a_login_in_two_steps_is_one_attempt_and_its_first_step_sends_no_mail() 
     let email = ("email", "ann@example.com");
     let mut tab = scene.open(SIGN_IN).await;
     tab.submit(SIGN_IN, &[email]).await;
-    tab.submit(SIGN_IN, &[("password", PASSWORD)]).await;
+    tab.post_form(SIGN_IN, &[("password", PASSWORD)]).await;
     assert_eq!((bucket(&tab.page), tab.page.header("x-ratelimit-remaining")), ("auth", "9"));
 
     scene.configure(json!({ "login": { "methods": ["magicLink"] } })).await;

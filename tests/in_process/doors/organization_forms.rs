@@ -82,8 +82,11 @@ async fn each_address_counts_in_the_limits() {
         invite(&mut owner, &addresses(40)).await;
         owner.expect_text("Too many attempts.");
         let invited = count_invitations(&scene, &acme).await;
-        assert!(invited > 0, "{limit}");
-        assert_eq!(field(&owner).lines().count(), 40 - invited, "{limit}");
+        assert!((1..40).contains(&invited), "{limit}");
+        // That limit also refuses the page with the remaining addresses.
+        if limit != "limits.api" {
+            assert_eq!(field(&owner).lines().count(), 40 - invited, "{limit}");
+        }
     }
 }
 

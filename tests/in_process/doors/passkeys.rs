@@ -218,5 +218,5 @@ async fn a_user_under_required_single_sign_on_shows_her_passkey_to_another_organ
     tab.go_to(&format!("/ui/organization/members?organization={id}")).await;
     assert_eq!(tab.page.status, 403);
     tab.expect_text(&format!(r#"href="{STEP_UP}?"#));
-    tab.expect_text("return_page=/ui/organization/members");
+    tab.expect_text(&format!("return_page=%2Fui%2Forganization%2Fmembers%3Forganization%3D{id}"));
 }

@@ -5,7 +5,7 @@ use axum::routing::get;
 use janua::api::{Method, json};
 use janua::{Guard, Session, SessionError, TestUser};
 use janua_tests::Response;
-use janua_tests::visitor::FORM_TOKEN;
+use janua_tests::visitor::form_token;
 
 use super::CLIENT;
 use super::product::{FORM, JSON, Product, outcome, send, text};
@@ -21,7 +21,7 @@ async fn enter_application(product: &Product, user: &TestUser, name: &str) -> (S
     let cookies = format!("{cookie}; janua-form=f");
     let path = format!("/id/ui/continue?redirect_uri={origin}/auth/callback");
     let page = product
-        .post(&path, &[FORM, ("cookie", &cookies)], &format!("formToken={FORM_TOKEN}"))
+        .post(&path, &[FORM, ("cookie", &cookies)], &format!("formToken={}", form_token(&cookies)))
         .await;
     let code = json!({ "code": page.header("refresh").split_once("code=").unwrap().1 });
     let login = product.post("/id/auth/oauth/exchange", &[JSON], &code.to_string()).await;

@@ -205,6 +205,10 @@ fn present_name(
         let group = view.get::<Group>((Scope::Organization(organization), group))?;
         return Ok(group.map(|group| group.name));
     }
+    // Each other id would pass as the key of a tenant role.
+    if kind != "roleId" {
+        return Ok(None);
+    }
     Ok(match id.parse() {
         Ok(RoleId::Custom(role)) => view.get::<Role>((organization, role))?.map(|role| role.name),
         // No organization can read the events of a tenant role, so a deleted one has only its key.

@@ -17,7 +17,6 @@ use utoipa::ToSchema;
 
 use super::settings::{self, CONNECT, GROUPS_PATH};
 use super::{OrganizationForm, Selected, Tab};
-use crate::form_errors;
 use crate::frame::Frame;
 use crate::texts::count;
 
@@ -84,10 +83,7 @@ impl OrganizationForm for DomainsForm {
         let frame = &selected.page.frame;
         match self.action.as_str() {
             "add" => drop(domains.add(&context, without_scheme(domain), false).await?),
-            "verify" => {
-                let verified = domains.verify(&context, domain).await;
-                verified.map_err(|error| form_errors::of_lookup(&frame.t, error.into()))?;
-            }
+            "verify" => drop(domains.verify(&context, domain).await?),
             "open" => drop(domains.set_joining(&context, domain, true).await?),
             "close" => drop(domains.set_joining(&context, domain, false).await?),
             "remove" => match domains.remove(&context, domain, false).await {

@@ -105,12 +105,10 @@ impl OrganizationForm for GroupsForm {
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         require_owner(selected)?;
-        let tenant = &selected.page.owner;
-        let context = selected.context(CONNECT);
         match self.action.as_str() {
-            REVOKE_LINKS => tenant.propose(&context, RevokeSetupLinks).await?,
-            REVOKE_TOKEN => tenant.propose(&context, RevokeToken).await?,
-            _ => self.change().apply(&selected.page, &context).await?,
+            REVOKE_LINKS => revoke_links(selected).await?,
+            REVOKE_TOKEN => revoke_token(selected).await?,
+            _ => self.change().apply(&selected.page, &selected.context(CONNECT)).await?,
         }
         selected.go_to(GROUPS_PATH, &format!("&done={}", self.action))
     }
@@ -146,6 +144,14 @@ impl OrganizationForm for GroupsForm {
         };
         page.show(StatusCode::OK, &template)
     }
+}
+
+async fn revoke_links(selected: &Selected) -> Result<(), Error> {
+    Ok(selected.page.owner.propose(&selected.context(CONNECT), RevokeSetupLinks).await?)
+}
+
+async fn revoke_token(selected: &Selected) -> Result<(), Error> {
+    Ok(selected.page.owner.propose(&selected.context(CONNECT), RevokeToken).await?)
 }
 
 fn require_owner(selected: &Selected) -> Result<(), Rejection> {

@@ -295,8 +295,7 @@ async fn change(
             Domains::of(owner).add(context, without_scheme(&form.domain), false).await?;
         }
         "verify-domain" => {
-            let verified = Domains::of(owner).verify(context, &form.domain).await;
-            verified.map_err(|error| form_errors::of_lookup(&page.frame.t, error.into()))?;
+            Domains::of(owner).verify(context, &form.domain).await?;
         }
         "remove-domain" => Domains::of(owner).remove(context, &form.domain, false).await?,
         "choose-saml" => {

@@ -23,9 +23,7 @@ use janua_state::identity::api_keys::KeyAuthority;
 use janua_state::identity::authorship::Ending;
 use janua_state::identity::organizations;
 use janua_state::identity::organizations::{AUTHOR_ID, InvitationLimits, credential_withdrawal};
-use janua_state::identity::single_sign_on::{
-    CONNECTION_UPDATED, Connection, TestLogin,
-};
+use janua_state::identity::single_sign_on::{CONNECTION_UPDATED, Connection, TestLogin};
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of links of an organization that can be used at the same time.

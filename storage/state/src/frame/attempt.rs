@@ -1,7 +1,7 @@
 //! Attempts of a request. If the node that runs a request dies, another node starts a second attempt. That attempt first
 //! claims the request in each tenant that it uses, and learns whether an earlier one has written there.
 //!
-//! Invariant: after a claim, no command of an earlier attempt is accepted. A node that only seemed dead could otherwise
+//! Invariant: after a claim, no command that names an earlier attempt is accepted. A node that only seemed dead could otherwise
 //! write after the second attempt has found nothing, and the request would take effect twice.
 
 use janua_base::error::StorageError;

@@ -87,10 +87,7 @@ impl Owner {
     /// A usual value of a field.
     fn usual(&self, name: &str, schema: &Value) -> Option<Value> {
         Some(match name {
-            "formToken" => {
-                janua_pages::form::token(self.browser.cookie("janua-form").unwrap_or_default())
-                    .into()
-            }
+            "formToken" => janua_tests::visitor::form_token(&self.browser.cookie_header()).into(),
             "organization" => self.ids["orgId"].clone().into(),
             "email" => self.user.email.clone().into(),
             "password" | "currentPassword" => self.user.password.clone().into(),

@@ -119,9 +119,7 @@ async fn call_every_endpoint(meter: &mut Meter, mut owner: Owner) {
                     ("newPassword", owner.user.password.as_str()),
                     (
                         "formToken",
-                        &janua_pages::form::token(
-                            owner.browser.cookie("janua-form").unwrap_or_default(),
-                        ),
+                        &janua_tests::visitor::form_token(&owner.browser.cookie_header()),
                     ),
                 ] {
                     if let Some(known) = body.get_mut(field) {

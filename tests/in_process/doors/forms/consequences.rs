@@ -33,9 +33,8 @@ async fn a_removal_and_a_demotion_name_the_keys_and_invitations_of_the_member() 
     let invite = |email| [("action", "invite"), ("email", email), ("role", "member")];
     admin.go_to(MEMBERS).await;
     admin.submit(MEMBERS, &invite("ann@example.com")).await;
-    let id =
-        acme.send(Method::GET, "/members?role=admin", Value::Null).await["members"][0]["userId"]
-            .clone();
+    let id = acme.send(Method::GET, "/members?role=admin", Value::Null).await["members"][0]["id"]
+        .clone();
 
     let mut page = acme.tab(&format!("{MEMBER}?user={}", id.as_str().unwrap())).await;
     page.expect_text("These access keys will stop working: Deploy.");
@@ -57,7 +56,7 @@ async fn a_removal_and_a_demotion_name_the_keys_and_invitations_of_the_member() 
 async fn the_deletion_of_a_role_names_its_keys() {
     let acme = Acme::start().await;
     let role = json!({ "name": "Sales", "permissions": ["members:read"] });
-    let role = acme.send(Method::POST, "/roles", role).await["id"].as_str().unwrap().to_owned();
+    let role = acme.save_role(Method::POST, "/roles", role).await;
     acme.tab(KEYS)
         .await
         .submit(KEYS, &[("action", "create"), ("name", "CRM"), ("role", &role)])

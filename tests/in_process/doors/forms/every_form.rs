@@ -61,7 +61,7 @@ async fn each_form_answers_with_a_redirect_and_is_refused_for_another_user() {
     let scene = &acme.scene;
     let bob = scene.user("bob@example.com").await;
     acme.send(Method::POST, "/members", json!({ "userId": bob, "role": "owner" })).await;
-    acme.send(Method::POST, "/roles", json!({ "name": "Sales", "permissions": [] })).await;
+    acme.save_role(Method::POST, "/roles", json!({ "name": "Sales", "permissions": [] })).await;
     scene.invite(&acme.path, "carol@example.com").await;
     let forms = find_forms(&acme.owner, scene.setup_link(&acme.path).await).await;
     let of_pages = forms.iter().filter(|form| !form.buttons.is_empty()).count();

@@ -7,6 +7,7 @@ mod refusals;
 mod reloads;
 mod tabs;
 
+use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;
 use reqwest::Method;
@@ -53,6 +54,14 @@ impl Acme {
 
     async fn send(&self, method: Method, path: &str, body: Value) -> Value {
         self.scene.manage(method, &format!("{}{path}", self.path), body).await.data().clone()
+    }
+
+    /// Creates or changes a role, and returns its id.
+    async fn save_role(&self, method: Method, path: &str, body: Value) -> String {
+        let key = self.scene.node.keys().unwrap().secret_key();
+        let request = self.scene.api.request(method, path).header("X-API-Key", key);
+        let request = request.header("X-Organization-ID", self.path.rsplit('/').next().unwrap());
+        answer(request.json(&body)).await.text_of("id")
     }
 
     /// Opens a page in another tab of the owner.

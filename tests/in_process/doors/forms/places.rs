@@ -10,7 +10,7 @@ use super::{APP, Acme, DATA, KEYS, MEMBERS, OWNER, PENDING, SIGN_IN, values};
 /// Makes the owner of Acme the owner of a second company, and returns its id.
 async fn add_company(acme: &Acme) -> String {
     let owner = acme.send(Method::GET, "/members?search=owner@example", Value::Null).await;
-    let new = json!({ "name": "Globex", "ownerId": owner["members"][0]["userId"] });
+    let new = json!({ "name": "Globex", "ownerId": owner["members"][0]["id"] });
     acme.scene.manage(Method::POST, "/organizations", new).await.text_of("id")
 }
 

@@ -11,7 +11,7 @@ use super::{APP, Acme, PROFILE, ROLES, SETUP, SIGN_IN, Scene, values};
 
 #[tokio::test]
 async fn a_rate_limit_names_its_wait_on_the_page_of_the_form() {
-    let scene = Scene::with(&[("limits.authentication", "1/20min")]).await;
+    let scene = Scene::with(&[("limits.authentication", "1/hour")]).await;
     let mut visitor = scene.open(SIGN_IN).await;
     for _ in 0..2 {
         visitor
@@ -19,7 +19,7 @@ async fn a_rate_limit_names_its_wait_on_the_page_of_the_form() {
             .await;
     }
     assert_eq!(visitor.page.status, 429);
-    visitor.expect_text("Try again in 20 min.");
+    visitor.expect_text("Try again in 60 min.");
     visitor.expect_text(r#"<bdi id="identity">ann@example.com</bdi>"#);
 }
 

@@ -82,16 +82,20 @@ async fn an_old_page_undoes_no_change_of_a_colleague() {
     let bob = acme.scene.user(BOB).await;
     acme.send(Method::POST, "/members", json!({ "userId": bob, "role": "admin" })).await;
     let role = json!({ "name": "Sales", "permissions": ["members:read", "invites:read"] });
-    let role = acme.send(Method::POST, "/roles", role).await["id"].as_str().unwrap().to_owned();
+    let role = acme.save_role(Method::POST, "/roles", role).await;
     let mut settings = acme.tab(SETTINGS).await;
     let mut roles = acme.tab(&format!("{ROLES}?role={role}")).await;
     let mut member = acme.tab(&format!("{MEMBER}?user={bob}")).await;
 
     acme.send(Method::PATCH, "", json!({ "settings": { "allowedDomains": ["example.com"] } }))
         .await;
-    acme.send(Method::PATCH, &format!("/roles/{role}"), json!({ "permissions": ["members:read"] }))
-        .await;
-    acme.send(Method::PATCH, &format!("/members/{bob}"), json!({ "role": "viewer" })).await;
+    acme.save_role(
+        Method::PATCH,
+        &format!("/roles/{role}"),
+        json!({ "permissions": ["members:read"] }),
+    )
+    .await;
+    acme.send(Method::POST, &format!("/members/{bob}/role"), json!({ "role": "viewer" })).await;
 
     settings.submit(SETTINGS, &[("action", "save"), ("name", "Acme Inc")]).await;
     let permissions = ("permissions", "members:read invites:read");
