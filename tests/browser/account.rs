@@ -142,7 +142,7 @@ async fn a_user_sets_up_and_removes_an_app() {
     let wrong = app.wrong_code();
     visitor.submit(AUTHENTICATOR, &[("action", "enable"), ("code", &wrong)]).await;
     visitor.expect_text("Invalid code. Enter a new one.");
-    visitor.expect_text("Enter the code that your authenticator app shows");
+    visitor.expect_text("Scan the QR code");
     let code = app.code().await;
     visitor.submit(AUTHENTICATOR, &[("action", "enable"), ("code", &code)]).await;
     visitor.expect_heading("Save your backup codes");

@@ -137,7 +137,7 @@ async fn a_login_redirects_only_to_allowed_uris() {
         assert!(!visitor.page.text.contains("<a "), "{}", visitor.page.text);
         // The same if only the form contains the value.
         visitor.go_to("/ui/sign-in").await;
-        visitor.page.text = visitor.page.text.replace("/ui/sign-in\"", &format!("{path}\""));
+        visitor.page.text = visitor.page.text.replace("/ui/sign-in?", &format!("{path}&"));
         visitor.submit("/ui/sign-in", &[("email", "a@example.com"), ("password", "x")]).await;
         assert_eq!(visitor.page.status, 400, "{elsewhere}");
         assert_eq!(visitor.page.header("refresh"), "");
@@ -184,7 +184,8 @@ async fn pages_do_not_reveal_accounts() {
         let email = format!("{name}@example.com");
         visitor.go_to("/ui/sign-in").await;
         visitor.submit("/ui/sign-in", &[("email", &email), ("password", "Wrong-river-11!")]).await;
-        let mut responses = vec![(visitor.page.status, visitor.page.text.replace(name, "NAME"))];
+        let text = visitor.page.text.replace(visitor.refusal(), "").replace(name, "NAME");
+        let mut responses = vec![(visitor.page.status, text)];
         for (page, action) in
             [("/ui/forgot", "/ui/forgot"), ("/ui/magic-link", "/ui/magic-link/send")]
         {
@@ -260,16 +261,14 @@ async fn opening_a_mailed_link_does_not_consume_it() {
         Visitor::open(&node, &link).await.expect_heading("Sign in to Janua");
     }
     let mut reader = Visitor::open(&node, &link).await;
-    let page = reader.page.clone();
+    let mut late = Visitor::open(&node, &link).await;
     reader.submit("/ui/magic-link", &[]).await;
     session_of(&node, &code_of(&reader)).await.expect_active().await;
     reader.expect_signed_in().await;
-    reader.page = page;
-    reader.submit("/ui/magic-link", &[]).await;
-    assert_eq!(reader.page.status, 401);
-    reader.expect_text("This link has already been used.");
-    let mut broken = Visitor::open(&node, "/ui/magic-link?token=ml_1_nonsense").await;
-    broken.submit("/ui/magic-link", &[]).await;
+    late.submit("/ui/magic-link", &[]).await;
+    assert_eq!(late.page.status, 401);
+    late.expect_text("This link has already been used.");
+    let broken = Visitor::open(&node, "/ui/magic-link?token=ml_1_nonsense").await;
     broken.expect_text("The link is invalid or has expired.");
 }
 

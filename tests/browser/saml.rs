@@ -35,7 +35,8 @@ async fn a_real_provider_is_connected_by_a_link_and_signs_an_employee_in() {
     };
     let link = acme.send(Method::POST, "/setup-links", json!({})).await.expect_ok(201);
     let browser = Browser::visiting(&node).await;
-    browser.open(link.text_of("url").strip_prefix(browser.origin()).unwrap()).await;
+    let page = link.text_of("url").replace(browser.origin(), "");
+    browser.open(&page).await;
 
     browser.press("Use SAML instead").await;
     browser.expect_text("/acs").await;
@@ -44,7 +45,7 @@ async fn a_real_provider_is_connected_by_a_link_and_signs_an_employee_in() {
     browser.fill("metadataUrl", &provider.metadata_url).await;
     browser.press("Save and continue").await;
     browser.expect_text("Connection saved.").await;
-    browser.open("/ui/setup?step=test").await;
+    browser.open(&format!("{page}&step=test")).await;
     for (choice, result) in
         [("Sign nothing", "signature"), ("Sign the response", "alice@acme.example can sign in")]
     {

@@ -57,7 +57,7 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
     dns.publish(&added.text_of("txtName"), &added.text_of("txtValue"));
     visitor.submit(SETUP, &verify).await;
     visitor.expect_text("Domain verified.");
-    visitor.go_to(SETUP).await;
+    visitor.go_to(visitor.address.clone().split('&').next().unwrap()).await;
     visitor.expect_text(r#"data-go="provider" aria-current="step""#);
 
     visitor.submit(SETUP, &[("action", "issue-scim-token")]).await;
@@ -71,7 +71,7 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
     visitor.expect_text("Its requests appear here.");
     assert_eq!(directory(Method::GET, "/scim/v2/Users?filter=userName+pr").await.status, 200);
     assert_eq!(directory(Method::POST, "/scim/v2/Users").await.status, 400);
-    visitor.go_to(SETUP).await;
+    visitor.reload().await;
     visitor.expect_text("GET /scim/v2/Users → 200");
     visitor.expect_text("POST /scim/v2/Users → 400");
     visitor.expect_text("userName: is required");
@@ -199,7 +199,7 @@ async fn it_staff_map_a_group_and_its_member_receives_the_role() {
     browser.expect_text("IT → Administrator").await;
     assert!(administrators().await.text.contains("ann@acme.example"));
     has_no_barriers(&browser, "the roles of groups").await;
-    browser.open("/ui/setup?step=directory").await;
+    browser.press("Directory sync").await;
     has_no_barriers(&browser, "the groups of the directory").await;
 
     browser.open("/ui/sign-in").await;

@@ -155,3 +155,21 @@ async fn a_question_names_what_ends_and_input_survives_another_language() {
     browser.press("Make this change").await;
     browser.expect_text("Role deleted.").await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium and Node.js"]
+async fn a_long_address_makes_no_page_scroll_sideways_on_a_phone() {
+    let node = Node::start().await;
+    let browser = start(&node, true).await;
+    browser.emulate_screen(375, 700).await;
+    browser.open("/ui/sign-up").await;
+    browser.fill("email", &format!("{0}@{0}.example.com", "maximiliane".repeat(5))).await;
+    browser.fill("password", PASSWORD).await;
+    browser.press("Create account").await;
+    browser.expect_heading("Your account").await;
+    for page in ["/ui/account", "/ui/profile", "/ui/password", "/ui/data", "/ui/organizations"] {
+        browser.open(page).await;
+        let width = browser.run_script("return document.documentElement.scrollWidth").await;
+        assert_eq!(width, 375, "{page}");
+    }
+}

@@ -223,6 +223,12 @@ impl Visitor {
         }
     }
 
+    /// Returns the random id of the refusal that the page shows.
+    #[track_caller]
+    pub fn refusal(&self) -> &str {
+        self.address.split_once("refused=").expect("a refusal").1
+    }
+
     /// Returns a cookie.
     pub fn cookie(&self, name: &str) -> Option<&str> {
         self.cookies.get(name).map(String::as_str)

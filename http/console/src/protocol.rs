@@ -78,7 +78,11 @@ fn refuse(
         _ => FormErrors::explain(error, &frame),
     };
     let form = request.form.get().map_or(&[][..], |body| body);
-    Refusal::of_error(error, errors).with_form(request.uri.path(), form).redirect(app, address)
+    Refusal::of_error(error, errors).with_form(request.uri.path(), form).redirect(
+        app,
+        &request.headers,
+        address,
+    )
 }
 
 #[derive(Template)]

@@ -116,7 +116,9 @@ async fn show_code(call: Call, _: Empty) -> Result<Raw, Error> {
 /// Returns to the first step, because the login has expired or had too many wrong codes.
 fn start_again(page: &Page, call: &Call, error: &Error) -> Result<Raw, Error> {
     let errors = FormErrors::general(&page.frame.t.console.login_expired);
-    Refusal::of_error(error, errors).redirect(&call.app, &page.to("sign-in")).map(Raw)
+    Refusal::of_error(error, errors)
+        .redirect(&call.app, &call.headers, &page.to("sign-in"))
+        .map(Raw)
 }
 
 async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error> {

@@ -188,7 +188,7 @@ async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error>
             let email = call.session()?.active.user.profile.login_name();
             page.frame.flow.login_hint = Some(email.into());
             let refusal = Refusal::of_error(&error, FormErrors::explain(&error, &page.frame));
-            refusal.redirect(&call.app, &page.frame.flow.to(sign_in::PATH)).map(Raw)
+            refusal.redirect(&call.app, &call.headers, &page.frame.flow.to(sign_in::PATH)).map(Raw)
         }
         continued => continued,
     }

@@ -59,8 +59,14 @@ struct Asset {
 }
 
 impl Asset {
-    fn new(extension: &str, content_type: &'static str, text: &'static str) -> Self {
-        let document = || Document::new(content_type, Bytes::from_static(text.as_bytes()));
+    fn new(extension: &str, content_type: &'static str, source: &str) -> Self {
+        // Visitors need not load the lines that have only a comment.
+        let is_comment =
+            |line: &str| line.starts_with("//") || (line.starts_with("/*") && line.ends_with("*/"));
+        let text: String =
+            source.split_inclusive('\n').filter(|line| !is_comment(line.trim())).collect();
+        let text = Bytes::from(text);
+        let document = || Document::new(content_type, text.clone());
         let path = format!("/ui/assets/pages-{}.{extension}", document().tag());
         Self { path, immutable: document().immutable(), fallback: document() }
     }

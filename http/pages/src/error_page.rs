@@ -260,9 +260,12 @@ pub(crate) fn refuse(
         Refusal::of_error(error, FormErrors::explain(error, &frame))
     };
     let form = request.form.get().map_or(&[][..], |body| body);
-    refusal.with_form(request.uri.path(), form).redirect_through(app, page, |page| {
-        login.and_then(|login| login_for(login, &page)).unwrap_or(page)
-    })
+    refusal.with_form(request.uri.path(), form).redirect_through(
+        app,
+        &request.headers,
+        page,
+        |page| login.and_then(|login| login_for(login, &page)).unwrap_or(page),
+    )
 }
 
 /// Returns the tags of the languages that the sender of a request prefers.

@@ -132,6 +132,24 @@ impl FormErrors {
         })
     }
 
+    /// Returns the errors in the language of a page, which the visitor may have changed since. A text with a value in it
+    /// stays as it is, and a question is asked again when the form is sent.
+    pub(crate) fn translated(mut self, frame: &Frame) -> Self {
+        let t = &frame.t;
+        let key_in = |t: &Texts, text: &str| t.entries().find(|it| it.1 == text).map(|it| it.0);
+        if self.question.as_ref().is_some_and(|question| key_in(t, &question.label).is_none()) {
+            return Self::pending(t);
+        }
+        let texts = self.summary.iter_mut().chain(self.fields.iter_mut().map(|(_, text)| text));
+        for text in texts.filter(|text| key_in(t, text).is_none()) {
+            let key = frame.catalogue.languages().iter().find_map(|other| key_in(other, text));
+            if let Some(own) = key.and_then(|key| t.get(key)) {
+                *text = own.into();
+            }
+        }
+        self
+    }
+
     /// Keeps only as much as fits into a cookie.
     pub(crate) fn shorten(&mut self) {
         let shorten = |text: &mut String| text.truncate(text.floor_char_boundary(200));

@@ -28,6 +28,7 @@ use url::Origin;
 use super::account::navigation;
 use super::cookies::Cookie;
 use super::form::address::{self, CONFIRMED, with_query};
+use super::form::refusal::Refusal;
 use super::form::{self, OTHER_VALUES, VALUES};
 use super::form_errors::Question;
 use super::frame::{Frame, Offers};
@@ -400,7 +401,16 @@ impl Page {
     /// Redirects to another page of the flow with an additional parameter. That page shows the refusal of this one.
     pub fn go_to_with(&self, path: &str, parameter: &str) -> Result<Response, Error> {
         let refusal = self.frame.refusal.as_ref().map(|it| it.parameter()).unwrap_or_default();
-        see_other(&with_query(&self.frame.flow.with(path, parameter), &refusal))
+        self.go_to_address(&with_query(&self.frame.flow.with(path, parameter), &refusal))
+    }
+
+    /// Redirects to an address. A question that the form has answered ends, so that Back does not ask it again.
+    pub fn go_to_address(&self, address: &str) -> Result<Response, Error> {
+        let mut response = see_other(address)?;
+        if self.submission.as_ref().is_some_and(|sent| sent.confirmed.is_some()) {
+            Refusal::forget(&self.app, &mut response)?;
+        }
+        Ok(response)
     }
 }
 

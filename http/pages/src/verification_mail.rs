@@ -31,8 +31,11 @@ impl Page {
             return self.go_to_with(path, sent);
         };
         let warning = FormErrors { is_pending: true, ..FormErrors::general(text) };
-        Refusal::new(StatusCode::OK, warning)
-            .redirect(&call.app, &self.frame.flow.with(path, unsent))
+        Refusal::new(StatusCode::OK, warning).redirect(
+            &call.app,
+            &call.headers,
+            &self.frame.flow.with(path, unsent),
+        )
     }
 
     /// Returns the note about the new or unverified address of a user, to which a link should have gone.

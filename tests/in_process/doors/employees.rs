@@ -24,8 +24,7 @@ async fn the_second_step_depends_on_the_domain_and_reveals_no_account() {
         let second_step = tab.page.text.clone();
         tab.submit(SIGN_IN, &[("password", "Wrong-river-11!")]).await;
         assert_eq!(tab.page.status, 401);
-        let refusal = tab.address.split("refused=").nth(1).unwrap();
-        [second_step, tab.page.text.replace(refusal, "")]
+        [second_step, tab.page.text.replace(tab.refusal(), "")]
     };
     for (email, password, has_connection) in [
         (ANN, Some(PASSWORD), true),

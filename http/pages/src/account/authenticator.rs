@@ -56,14 +56,17 @@ pub struct AuthenticatorForm {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let page = Page::of(&call, PATH).await?;
+    let mut page = Page::of(&call, PATH).await?;
     let caller = call.session()?;
     let user = &caller.active.user;
     let mfa = Mfa::of(&caller.tenant);
     let factors = mfa.factors(caller).await?;
     let is_enrolling = factors.totp.is_none() && parameter(&call.query, "enroll").is_some();
     let enrolment = match KeptSecrets::of(&call).get(&kept_name(caller)).filter(|_| is_enrolling) {
-        Some(secret) => Some(mfa.enrolment_of(&secret, user.profile.login_name()).await?),
+        Some(secret) => {
+            page.bind(&secret.expose())?;
+            Some(mfa.enrolment_of(&secret, user.profile.login_name()).await?)
+        }
         None => None,
     };
     let active = factors
@@ -85,7 +88,13 @@ fn kept_name(caller: &SessionCaller) -> String {
 }
 
 async fn act(call: Call, Form(form): Form<AuthenticatorForm>) -> Result<Raw, Error> {
-    let page = Page::posted(&call, PATH, &form.form_token).await?;
+    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    // Another tab may have replaced the secret that the user has scanned.
+    if form.action == "enable"
+        && let Some(secret) = KeptSecrets::of(&call).get(&kept_name(call.session()?))
+    {
+        page.bind(&secret.expose())?;
+    }
     change(&page, &call, &form).await.map_err(|error| match error.code() {
         // An app is no way to sign in, so only the rule for second factors needs it.
         Code::LastLoginMethod => explained(error, "", &page.frame.t.app_required),

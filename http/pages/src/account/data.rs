@@ -10,7 +10,7 @@ use janua_http::request::input::{Empty, Form};
 use janua_http::response::output::{Raw, json};
 use janua_http::types::fields::{Confirmation, FieldValue, Password};
 use janua_http::types::resources::Exported;
-use janua_identity::previews::Previews;
+use janua_identity::previews::{Consequences, Previews};
 use janua_identity::users::{MAX_EVENTS, Users};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -69,13 +69,13 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn bind_consequences(page: &mut Page, call: &Call) -> Result<Vec<String>, Error> {
     let context = call.context();
     let preview = Previews::of(&page.owner).delete_own_account(&context, call.session()?).await;
-    let (ends, obstacle) = match preview.map_err(Error::from) {
-        Ok(found) => (sentences(&page.frame.t, &found, None), None),
+    let (found, obstacle) = match preview.map_err(Error::from) {
+        Ok(found) => (found, None),
         Err(error) if error.code().status().is_server_error() => return Err(error),
-        Err(error) => (Vec::new(), form_errors::text(&error, &page.frame)),
+        Err(error) => (Consequences::default(), form_errors::text(&error, &page.frame)),
     };
-    page.bind(&ends)?;
-    Ok(ends.into_iter().chain(obstacle).collect())
+    page.bind(&sentences(page.frame.neutral_texts(), &found, None))?;
+    Ok(sentences(&page.frame.t, &found, None).into_iter().chain(obstacle).collect())
 }
 
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {

@@ -13,6 +13,7 @@ use super::refusal::Refusal;
 use crate::form_errors::FormErrors;
 use crate::frame::Frame;
 use crate::hosted_flow::{HostedFlow, parameter};
+use crate::texts::Texts;
 use crate::{sign_in, step_up};
 
 /// An entry of the language menu.
@@ -88,7 +89,7 @@ impl Frame {
         self.refusal = Refusal::of(app, headers, query);
         match &self.refusal {
             Some(refusal) => {
-                self.form_errors = refusal.errors.clone();
+                self.form_errors = refusal.errors.clone().translated(self);
                 let is_own = refusal.form_token.split(VALUES).next() == Some(&self.form_token);
                 // A question names keys and members, which the next user of the browser must not read.
                 self.form_errors.question.take_if(|_| !is_own);
@@ -105,6 +106,11 @@ impl Frame {
             }
             None => {}
         }
+    }
+
+    /// Returns the texts for values to which a form is bound. They do not depend on the visitor's language.
+    pub fn neutral_texts(&self) -> &Texts {
+        self.catalogue.languages().first().unwrap_or(&self.t)
     }
 
     /// Returns the action of the refused form; empty if there is none.

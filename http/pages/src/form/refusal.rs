@@ -4,7 +4,8 @@
 //! reload, so that four reloads after one wrong password would lock the account.
 
 use std::collections::BTreeMap;
-use std::io::{Read, Write};
+use std::io::{BufReader, Write};
+use std::slice;
 use std::time::Duration;
 
 use base64::Engine;
@@ -36,6 +37,9 @@ const MAX_BYTES: usize = 1900;
 
 /// Maximum size of the input. Compressing more would only cost time, because the result cannot fit.
 const MAX_INPUT_BYTES: usize = 16 * 1024;
+
+/// Maximum number of refusals in the cookie, such as a form that waits for a login, and a wrong password at that login.
+const MAX_REFUSALS: usize = 3;
 
 /// Maximum number of different fields that are read.
 const MAX_FIELDS: usize = 64;
@@ -94,42 +98,57 @@ impl Refusal {
         self
     }
 
-    /// Redirects to the page at an address, which then shows the refusal.
-    pub fn redirect(self, app: &App, page: &str) -> Result<Response, Error> {
-        self.redirect_through(app, page, |address| address)
+    /// Redirects the sender of a request to the page at an address, which then shows the refusal.
+    pub fn redirect(self, app: &App, headers: &HeaderMap, page: &str) -> Result<Response, Error> {
+        self.redirect_through(app, headers, page, |address| address)
     }
 
     /// Does the same with a detour, such as a login, whose address a function derives from that of the page.
     pub(crate) fn redirect_through(
         mut self,
         app: &App,
+        headers: &HeaderMap,
         page: &str,
         detour: impl FnOnce(String) -> String,
     ) -> Result<Response, Error> {
         self.id = URL_SAFE_NO_PAD.encode(app.services.clock.random::<6>());
         self.expires_ms = app.services.clock.now().after(TTL).unix_ms();
         let mut response = see_other(&detour(with_query(page, &self.parameter())))?;
-        let mut content = self.compressed()?;
-        if content.len() > MAX_BYTES {
+        if compressed(slice::from_ref(&self))?.len() > MAX_BYTES {
             self.input = None;
-            content = self.compressed()?;
         }
-        if content.len() > MAX_BYTES {
+        if compressed(slice::from_ref(&self))?.len() > MAX_BYTES {
             self.errors.shorten();
-            content = self.compressed()?;
         }
-        COOKIE.set(app, &mut response, &content, TTL.as_secs())?;
+        let mut all = Self::all(app, headers);
+        all.retain(|earlier| earlier.target != self.target);
+        all.push(self);
+        while all.len() > 1 && (all.len() > MAX_REFUSALS || compressed(&all)?.len() > MAX_BYTES) {
+            all.remove(0);
+        }
+        COOKIE.set(app, &mut response, &compressed(&all)?, TTL.as_secs())?;
         Ok(response)
+    }
+
+    /// Removes all refusals from the browser that receives a response.
+    pub(crate) fn forget(app: &App, response: &mut Response) -> Result<(), Error> {
+        COOKIE.set(app, response, &[], 0)
     }
 
     /// Returns the refusal that the query of a page names, if the browser still has it.
     pub fn of(app: &App, headers: &HeaderMap, query: &str) -> Option<Self> {
         let id = parameter(query, REFUSED)?;
-        let mut json = Vec::new();
-        DeflateDecoder::new(COOKIE.open(app, headers)?.as_slice()).read_to_end(&mut json).ok()?;
-        let refusal: Self = serde_json::from_slice(&json).ok()?;
-        let is_live = app.services.clock.now().unix_ms() < refusal.expires_ms;
-        (is_live && refusal.id == id).then_some(refusal)
+        Self::all(app, headers).into_iter().find(|refusal| refusal.id == id)
+    }
+
+    /// Returns the refusals of a browser that have not expired, oldest first.
+    fn all(app: &App, headers: &HeaderMap) -> Vec<Self> {
+        let content = COOKIE.open(app, headers).unwrap_or_default();
+        let all = serde_json::from_reader(BufReader::new(DeflateDecoder::new(content.as_slice())));
+        let mut all: Vec<Self> = all.unwrap_or_default();
+        let now = app.services.clock.now().unix_ms();
+        all.retain(|refusal| now < refusal.expires_ms);
+        all
     }
 
     /// Returns the parameter with which another page shows the refusal.
@@ -151,12 +170,12 @@ impl Refusal {
             response.headers_mut().insert(RETRY_AFTER, seconds.into());
         }
     }
+}
 
-    fn compressed(&self) -> Result<Vec<u8>, Error> {
-        let json = serde_json::to_vec(self).map_err(Error::internal)?;
-        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::default());
-        encoder.write_all(&json).and_then(|()| encoder.finish()).map_err(Error::internal)
-    }
+fn compressed(refusals: &[Refusal]) -> Result<Vec<u8>, Error> {
+    let json = serde_json::to_vec(refusals).map_err(Error::internal)?;
+    let mut encoder = DeflateEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(&json).and_then(|()| encoder.finish()).map_err(Error::internal)
 }
 
 fn is_kept(field: &str) -> bool {

@@ -24,7 +24,7 @@ use crate::consequences::sentences;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::person::Person;
-use crate::texts::fill;
+use crate::texts::{Texts, fill};
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/member";
@@ -104,7 +104,11 @@ impl OrganizationForm for MemberForm {
             Members::of(&selected.page.owner).get(selected.organization.id, user).await?;
         let roles = Vec::from_iter(member.roles().map(|role| role.name()));
         let permissions = permissions::text(member.permissions.iter());
-        Ok(json!([roles, permissions, Ends::of(selected, user).await?]))
+        Ok(json!([
+            roles,
+            permissions,
+            Ends::of(selected, user, selected.page.frame.neutral_texts()).await?
+        ]))
     }
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
@@ -151,7 +155,7 @@ impl OrganizationForm for MemberForm {
         let MemberInfo { member, user, .. } =
             Members::of(&page.owner).get(id, user_id(self)?).await?;
         let roles = Roles::of(&page.owner).list(id).await?;
-        let ends = Ends::of(selected, member.user).await?;
+        let ends = Ends::of(selected, member.user, &selected.page.frame.t).await?;
         let is_provisioned = Members::of(&page.owner).is_provisioned(&member).await?;
         let mapping = RoleMappings::of(&page.owner).get(id).await?;
         let is_manual = member.role_source == RoleSource::Manual;
@@ -212,10 +216,10 @@ struct Ends {
 
 impl Ends {
     /// Runs both previews. The form itself reports why an action is refused.
-    async fn of(selected: &Selected, user: UserId) -> Result<Self, Error> {
+    async fn of(selected: &Selected, user: UserId, t: &Texts) -> Result<Self, Error> {
         let visitor = selected.call.session()?.user();
         let describe = |preview: Result<Consequences, Error>| match preview {
-            Ok(found) => Ok(sentences(&selected.page.frame.t, &found, Some(visitor))),
+            Ok(found) => Ok(sentences(t, &found, Some(visitor))),
             Err(error) if error.code().status().is_server_error() => Err(error),
             Err(_) => Ok(Vec::new()),
         };

@@ -215,7 +215,11 @@ impl MembersForm {
             .finish();
         let errors = FormErrors { fields: outcome.failed, ..FormErrors::default() };
         let refusal = Refusal::new(outcome.status, errors).with_form(PATH, input.as_bytes());
-        refusal.redirect(&selected.call.app, &selected.address(PATH, &results))
+        refusal.redirect(
+            &selected.call.app,
+            &selected.call.headers,
+            &selected.address(PATH, &results),
+        )
     }
 
     async fn show(&self, selected: &Selected, report: Report) -> Result<Raw, Error> {

@@ -293,7 +293,9 @@ pub async fn show_page<F: OrganizationForm>(call: Call, _: Empty) -> Result<Raw,
         Err(error) if error.code() == Code::ResourceNotFound && F::PATH != members::PATH => {
             let gone = FormErrors::explain(&error, &selected.page.frame);
             let list = selected.address(members::PATH, "");
-            Refusal::of_error(&error, gone).redirect(&selected.call.app, &list).map(Raw)
+            Refusal::of_error(&error, gone)
+                .redirect(&selected.call.app, &selected.call.headers, &list)
+                .map(Raw)
         }
         shown => shown,
     }

@@ -15,6 +15,7 @@ use http::StatusCode;
 use janua_actors::error::RequestError;
 use janua_actors::request::context::Context;
 use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -31,7 +32,7 @@ use janua_pages::form::mark;
 use janua_pages::frame::Frame;
 use janua_pages::hosted_flow::parameter;
 use janua_pages::notice::Notice;
-use janua_pages::page::{Page, see_other};
+use janua_pages::page::Page;
 use janua_pages::texts::{SetupTexts, fill};
 use janua_pages::upstream::redirect_to_provider;
 use janua_pages::{PageProtocol, form_errors};
@@ -49,6 +50,10 @@ use crate::group_roles::{self, Groups, MAP, MappingChange, MappingForm, SET_DEFA
 
 /// Time for which the browser keeps the token, as long as its forms are valid.
 const KEPT_FOR: Duration = Duration::from_hours(12);
+
+/// The actions that replace something which the page shows.
+const REPLACING: [&str; 5] =
+    ["choose-oidc", "choose-saml", "connect", "issue-scim-token", "map-attributes"];
 
 /// The endpoints of the page.
 pub fn capability() -> Capability {
@@ -112,6 +117,7 @@ struct View {
     step: Step,
     /// Action of the form that the page follows.
     done: Option<String>,
+    has_scim_token: bool,
     scim: Option<ScimAccess>,
 }
 
@@ -174,8 +180,13 @@ fn kept_link(id: &str) -> String {
     format!("setup link {id}")
 }
 
-fn kept_scim_token(token: &Secret) -> String {
-    format!("SCIM token of {}", token.expose())
+/// The name includes the time of the present SCIM token, so the page shows none that has ended.
+fn kept_scim_token(token: &Secret, issued: Option<Timestamp>) -> String {
+    format!("SCIM token of {} {issued:?}", token.expose())
+}
+
+async fn scim_token_time(page: &Page, setup: &Setup) -> Result<Option<Timestamp>, Error> {
+    Ok(ScimTokens::of(&page.owner).directory_state(setup.organization.id).await?.1)
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -195,7 +206,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     }
     page.frame.own_parameters = format!("link={}", link_id(&token));
     let Some(setup) = find(&page, &token).await? else { return ended(&page) };
-    bind(&mut page, &setup)?;
+    let issued = scim_token_time(&page, &setup).await?;
+    bind(&mut page, &setup, issued)?;
     let step = match page.frame.refused_action() {
         "" if is_tested => Step::Test,
         "" => Step::select(parameter(&call.query, "step").as_deref(), &setup),
@@ -204,8 +216,13 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let done = parameter(&call.query, "done");
     let is_issued = done.as_deref() == Some("issue-scim-token");
     let url = format!("{}{SERVICE_PATH}", page.owner.urls().base);
-    let scim = kept.get(&kept_scim_token(&token)).filter(|_| is_issued);
-    let view = View { step, done, scim: scim.map(|token| ScimAccess { url, token }) };
+    let scim = kept.get(&kept_scim_token(&token, issued)).filter(|_| is_issued);
+    let view = View {
+        step,
+        done,
+        has_scim_token: issued.is_some(),
+        scim: scim.map(|token| ScimAccess { url, token }),
+    };
     let form = match page.frame.refused_form::<SetupForm>() {
         Some(form) if form.action == "connect" => {
             SetupForm { token: token.expose().into(), ..form }
@@ -227,13 +244,14 @@ fn keep<'a>(kept: KeptSecrets<'a>, token: &Secret) -> KeptSecrets<'a> {
     kept.with(&kept_link(&link_id(token)), token.expose(), KEPT_FOR)
 }
 
-/// Binds the forms to the connection that they overwrite.
-fn bind(page: &mut Page, setup: &Setup) -> Result<(), Error> {
+/// Binds the forms to the connection and the SCIM token that they replace.
+fn bind(page: &mut Page, setup: &Setup, issued: Option<Timestamp>) -> Result<(), Error> {
     let form = values(&Secret::given(""), setup);
     let saml = setup.connection.as_ref().and_then(Connection::saml);
     let texts = [form.issuer, form.client_id, form.metadata_url];
     page.bind(&(
         texts,
+        issued,
         form.groups_claim,
         form.jit_provisioning,
         saml.map(|it| &it.attribute_mapping),
@@ -245,8 +263,9 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
     let token = Secret::given(&form.token);
     page.frame.own_parameters = format!("link={}", link_id(&token));
     let Some(setup) = find(&page, &token).await? else { return ended(&page) };
-    if matches!(&*form.action, "connect" | "map-attributes" | "choose-saml" | "choose-oidc") {
-        bind(&mut page, &setup)?;
+    let issued = scim_token_time(&page, &setup).await?;
+    if REPLACING.contains(&&*form.action) {
+        bind(&mut page, &setup, issued)?;
     }
     let context = setup.context(call.context(), &token);
     let kept = keep(KeptSecrets::of(&call), &token);
@@ -259,8 +278,9 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
             kept.send(redirect_to_provider(&page, &call, &started)?.0)
         }
         "issue-scim-token" => {
-            let (_, issued) = ScimTokens::of(&page.owner).issue(&context, GRACE).await?;
-            let kept = kept.with(&kept_scim_token(&token), issued.expose(), SHOWN_FOR);
+            let (new, secret) = ScimTokens::of(&page.owner).issue(&context, GRACE).await?;
+            let name = kept_scim_token(&token, Some(new.created));
+            let kept = kept.with(&name, secret.expose(), SHOWN_FOR);
             kept.send(go_to_step(&page, Step::Directory, &form.action)?)
         }
         "finish" => {
@@ -272,14 +292,14 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
             } else {
                 "/ui/done/setup-saved"
             };
-            kept.without(&kept_scim_token(&token)).send(page.go_to(done)?)
+            kept.without(&kept_scim_token(&token, issued)).send(page.go_to(done)?)
         }
         _ => kept.send(change(&page, &context, &setup, &form).await?),
     }
 }
 
 fn go_to_step(page: &Page, step: Step, done: &str) -> Result<Response, Error> {
-    see_other(&page.frame.address_with(&format!("step={}&done={done}", step.name())))
+    page.go_to_address(&page.frame.address_with(&format!("step={}&done={done}", step.name())))
 }
 
 /// Changes the domains, the connection or the role mapping.
@@ -387,7 +407,6 @@ async fn render(page: &Page, setup: &Setup, form: &SetupForm, view: View) -> Res
     let is_enabled = connection.is_some_and(|connection| connection.is_enabled);
     let is_failing = connection.is_some_and(Connection::is_failing);
     let groups = Groups::of(page, setup.organization.id, offers_scim).await?;
-    let (_, issued) = ScimTokens::of(&page.owner).directory_state(setup.organization.id).await?;
     let tests = Vec::from_iter(setup.tests.iter().map(|test| TestRow::of(test, t, &groups)));
     let template = SetupPage {
         page: frame,
@@ -422,7 +441,7 @@ async fn render(page: &Page, setup: &Setup, form: &SetupForm, view: View) -> Res
         tests: tests.into_iter().filter(|test| !(is_failing && test.has_succeeded)).collect(),
         mapping: MappingRow::all(frame, connection),
         scim: view.scim,
-        has_scim_token: issued.is_some(),
+        has_scim_token: view.has_scim_token,
         requests: setup.requests.iter().map(RequestRow::of).collect(),
         groups,
         mapping_form: MappingForm {

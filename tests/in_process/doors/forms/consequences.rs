@@ -4,7 +4,9 @@ use janua_tests::users::PASSWORD;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Acme, DATA, GROUPS, KEYS, MEMBER, MEMBERS, OUT_OF_DATE, ROLES, SETTINGS, SETUP};
+use super::{
+    Acme, DATA, GROUPS, KEYS, MEMBER, MEMBERS, OUT_OF_DATE, ROLES, SETTINGS, SETUP, german, values,
+};
 
 const ORGANIZATIONS: &str = "/ui/organizations";
 
@@ -47,8 +49,16 @@ async fn a_removal_and_a_demotion_name_the_keys_and_invitations_of_the_member() 
     page.expect_text(OUT_OF_DATE);
     page.submit(MEMBER, &[("action", "save"), ("role", "viewer")]).await;
     page.expect_text("bob@example.com");
+    let mut translated = page.clone();
+    translated.go_to(&german(&page.page.text)).await;
+    translated.expect_text(r#"value="viewer" selected"#);
+    assert!(!translated.page.text.contains("will stop working"));
+
+    let question = page.address.clone();
     page.confirm().await;
     page.expect_text("Role and permissions of admin@example.com updated.");
+    page.go_to(&question).await;
+    assert!(!page.page.text.contains("Nothing has been changed yet."));
     assert_eq!(acme.send(Method::GET, "/access-keys", Value::Null).await["accessKeys"], json!([]));
 }
 
@@ -74,14 +84,20 @@ async fn the_deletion_of_a_role_names_its_keys() {
 async fn an_owner_lists_and_revokes_setup_links_and_the_scim_token() {
     let acme = Acme::start().await;
     let mut staff = acme.scene.open(&acme.scene.setup_link(&acme.path).await).await;
+    let mut old = staff.clone();
     staff.submit(SETUP, &[("action", "issue-scim-token")]).await;
+    old.submit(SETUP, &[("action", "issue-scim-token")]).await;
+    old.expect_text(OUT_OF_DATE);
     acme.tab(SETTINGS).await.submit(SETTINGS, &[("action", "connect")]).await;
 
     let mut page = acme.tab(GROUPS).await;
     page.expect_text("<bdi>Janua</bdi> · ");
     page.expect_text("<bdi>owner@example.com</bdi> · ");
-    page.submit(GROUPS, &[("action", "revoke-links")]).await;
+    let shown = values(&staff).len();
     page.submit(GROUPS, &[("action", "revoke-token")]).await;
+    staff.reload().await;
+    assert!(values(&staff).len() < shown, "the page still offers the token");
+    page.submit(GROUPS, &[("action", "revoke-links")]).await;
     page.expect_text("There is no setup link and no SCIM token.");
     staff.reload().await;
     assert!(staff.forms().is_empty(), "{}", staff.page.text);

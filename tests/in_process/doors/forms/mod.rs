@@ -96,6 +96,12 @@ async fn sign_in_beside(tab: &mut Visitor, email: &str) {
     tab.share_cookies(&other);
 }
 
+/// Returns the link to the German version of a page.
+fn german(page: &str) -> String {
+    let link = page.split("href=\"").find(|link| link.contains("\" lang=\"de\"")).unwrap();
+    link.split('"').next().unwrap().replace("&#38;", "&")
+}
+
 /// Returns the values that a page offers to copy.
 fn values(visitor: &Visitor) -> Vec<String> {
     let codes = visitor.page.text.split("<code>").skip(1);

@@ -5,7 +5,7 @@ use janua_tests::users::PASSWORD;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{APP, Acme, DATA, KEYS, MEMBERS, OWNER, PENDING, SIGN_IN, values};
+use super::{APP, Acme, DATA, KEYS, MEMBERS, OWNER, PENDING, SIGN_IN, german, values};
 
 /// Makes the owner of Acme the owner of a second company, and returns its id.
 async fn add_company(acme: &Acme) -> String {
@@ -45,7 +45,8 @@ async fn a_form_waits_with_its_input_while_an_ended_session_signs_in_again() {
     acme.tab("/ui/account").await.submit("/ui/account", &[("action", "sign-out")]).await;
 
     tab.submit(KEYS, &[("action", "create"), ("name", "Deploy"), ("role", "admin")]).await;
-    tab.submit(SIGN_IN, &[("email", OWNER), ("password", PASSWORD)]).await;
+    tab.submit(SIGN_IN, &[("email", OWNER), ("password", "a-typing-mistake")]).await;
+    tab.submit(SIGN_IN, &[("password", PASSWORD)]).await;
     tab.expect_heading("Globex");
     for text in [PENDING, r#"value="Deploy""#, r#"value="admin" selected"#] {
         tab.expect_text(text);
@@ -79,10 +80,6 @@ async fn a_deletion_waits_for_a_step_up() {
 async fn another_language_keeps_the_organization_the_search_and_a_new_secret() {
     let acme = Acme::start().await;
     let globex = add_company(&acme).await;
-    let german = |text: &str| {
-        let link = text.split("href=\"").find(|link| link.contains("\" lang=\"de\"")).unwrap();
-        link.split('"').next().unwrap().replace("&#38;", "&")
-    };
     let mut tab = acme.tab(&format!("{MEMBERS}?organization={globex}&search=own")).await;
     tab.go_to(&german(&tab.page.text)).await;
     tab.expect_heading("Globex");
@@ -96,4 +93,14 @@ async fn another_language_keeps_the_organization_the_search_and_a_new_secret() {
     let codes = values(&tab);
     tab.go_to(&german(&tab.page.text)).await;
     assert_eq!((values(&tab), tab.page.header("content-language")), (codes, "de"));
+}
+
+#[tokio::test]
+async fn an_error_follows_a_change_of_the_language() {
+    let acme = Acme::start().await;
+    let mut visitor = acme.scene.open(SIGN_IN).await;
+    visitor.submit(SIGN_IN, &[("email", OWNER), ("password", "a-typing-mistake")]).await;
+    visitor.go_to(&german(&visitor.page.text)).await;
+    visitor.expect_text(r#"role="alert""#);
+    assert!(!visitor.page.text.contains("Invalid email"), "{}", visitor.page.text);
 }

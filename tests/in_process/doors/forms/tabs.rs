@@ -1,12 +1,13 @@
 //! A second tab changes the user, the link or the values behind a form.
 
+use janua_tests::second_factors::App;
 use janua_tests::users::PASSWORD;
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{
-    Acme, DATA, MEMBER, OTHER_USER, OUT_OF_DATE, PROFILE, ROLES, SETTINGS, SETUP, SIGN_IN, Scene,
-    sign_in_beside,
+    APP, Acme, DATA, MEMBER, OTHER_USER, OUT_OF_DATE, PROFILE, ROLES, SETTINGS, SETUP, SIGN_IN,
+    Scene, sign_in_beside, values,
 };
 
 const BOB: &str = "bob@example.com";
@@ -126,4 +127,18 @@ async fn a_row_that_has_gone_leads_to_the_list() {
         tab.expect_heading("acme");
         tab.expect_text("This no longer exists");
     }
+}
+
+#[tokio::test]
+async fn the_code_for_a_replaced_secret_is_not_called_wrong() {
+    let acme = Acme::start().await;
+    let [mut first, mut second] = [acme.tab(APP).await, acme.tab(APP).await];
+    for tab in [&mut first, &mut second] {
+        tab.submit(APP, &[("action", "enroll"), ("currentPassword", PASSWORD)]).await;
+    }
+    first.share_cookies(&second);
+    let code = App::with_secret(&values(&first)[0]).code().await;
+    first.submit(APP, &[("action", "enable"), ("code", &code)]).await;
+    first.expect_text(OUT_OF_DATE);
+    assert_eq!(values(&first), values(&second));
 }
