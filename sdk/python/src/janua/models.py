@@ -500,6 +500,17 @@ class DeliveryResponse(Model):
     """HTTP status of the response. A status from 200 to 299 is a success."""
 
 
+class Demotion(Model):
+    """A member who would lose rights."""
+
+    after: list[str]
+    """Display names of the roles after the change."""
+    before: list[str]
+    """Display names of the present roles."""
+    name: str
+    """Email address or username of the member."""
+
+
 class DescribedField(Model):
     """A field of an event."""
 
@@ -1249,7 +1260,10 @@ class LoginBlocker(Model):
     """A rule that refuses a login."""
 
     code: str
-    """The error code of the login, `client_disabled`, `connection_failing`, `member_removed` or `membership_suspended`."""
+    """
+    The error code of the login, `client_disabled`, `connection_failing`, `provider_disabled`, `provider_failing`,
+    `passkey_paused`, `link_paused`, `mail_rejected`, `member_removed` or `membership_suspended`.
+    """
     connection_id: str | None = Field(None, alias="connectionId")
     """Id of the failing connection. Absent for any other code."""
     directory: str | None = None
@@ -2045,8 +2059,8 @@ class TenantFailure(Model):
     """The organization to which it belongs; `null` for the tenant itself."""
     type: str
     """
-    Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, or
-    `application` for one without an access rule.
+    Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`,
+    `application` for one without an access rule, or `rate_limit` for a network whose logins are refused.
     The problems of the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
     """
 
@@ -2626,36 +2640,6 @@ class AccessKeyVerification(RootModel[ValidAccessKey | InvalidAccessKey]):
     """The result of a verification."""
 
 
-class Administrator(Model):
-    """An administrator of the console."""
-
-    created_at: AwareDatetime = Field(..., alias="createdAt")
-    """Time at which the account was created."""
-    dev_server: bool | None = Field(None, alias="devServer")
-    """True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise."""
-    email: str
-    """Email address with which the administrator signs in."""
-    grants: list[AdministratorGrant]
-    """Roles of the administrator. An `admin` sees only the grants for their own tenants."""
-    id: str
-    """Unique id of the administrator."""
-    last_login_at: AwareDatetime | None = Field(..., alias="lastLoginAt")
-    """Time of the last login to the console; `null` if there was none."""
-    methods: list[Literal["passkey", "password", "totp"] | str]
-    """Login methods that the administrator has set up."""
-    name: str
-    """Display name of the administrator."""
-    status: Literal["invited", "active"] | str
-    """State of the account: `invited` until it is set up, then `active`."""
-
-
-class Administrators(PageInfo):
-    """A page of administrators."""
-
-    administrators: list[Administrator]
-    """Administrators on this page."""
-
-
 class ApiKey(Model):
     """An API key."""
 
@@ -2699,7 +2683,7 @@ class AuditEvents(PageInfo):
     events: list[AuditEvent]
     """Matching events on this page, newest first."""
     names: dict[str, str]
-    """Present names of the users, actors and organizations of these events, by id. Deleted ones are absent."""
+    """Names of the users, actors, organizations and objects of these events, by id. Deleted users are absent."""
 
 
 class AuthenticatorSelection(Model):
@@ -2752,6 +2736,29 @@ class Backups(PageInfo):
     schedule: BackupSchedule | None = Field(...)
     store: str | None = Field(...)
     """Directory or bucket of backups; `null` if none is configured."""
+
+
+class ChangePreview(Model):
+    """The things that would end with a change. Nothing has changed."""
+
+    access_keys: list[str] = Field(..., alias="accessKeys")
+    """Names of the access keys that would be revoked."""
+    at_next_login: list[str] = Field(..., alias="atNextLogin")
+    """Login names of the members who would lose rights at their next single sign-on, unless their groups give them."""
+    demotions: list[Demotion]
+    """The members who would lose a permission at once."""
+    ends_email_change: bool = Field(..., alias="endsEmailChange")
+    """True if the user's pending change of the email address would end."""
+    has_more: bool = Field(..., alias="hasMore")
+    """True if the change may affect more than these lists show."""
+    invitations: list[str]
+    """Email addresses of the invitations that would be revoked."""
+    organizations: list[str]
+    """Names of the organizations that would be deleted."""
+    scim_tokens: int = Field(..., alias="scimTokens")
+    """Number of SCIM tokens that would be revoked."""
+    setup_links: int = Field(..., alias="setupLinks")
+    """Number of setup links that would be revoked."""
 
 
 class ClientAccess(Model):
@@ -3046,7 +3053,7 @@ class Delivery(Model):
     attempted_at: AwareDatetime = Field(..., alias="attemptedAt")
     """Time of the last attempt."""
     attempts: int
-    """Number of attempts so far."""
+    """Number of attempts so far, also those before a redelivery."""
     duration: int
     """Duration of the last attempt in milliseconds."""
     error: str | None = Field(...)
@@ -3243,11 +3250,18 @@ class Invitations(PageInfo):
     """Invitations on this page. Accepted ones are omitted."""
 
 
-class InvitedAdministrator(Administrator):
-    """An invited administrator."""
+class LastMail(Model):
+    """The last email to an address."""
 
-    link: AdministratorLink | None = None
-    """The mailed link of a new account. Only an operator receives it."""
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the email was written."""
+    status: Literal["sent", "queued", "retrying", "failed", "stored"] | str
+    """
+    `sent` once the mail server has accepted it, `queued` before the first attempt, `retrying` after a failed one, and
+    `failed` if it was given up. Without a mail server, it is `stored` for the operator.
+    """
+    status_code: int | None = Field(..., alias="statusCode")
+    """Status code with which the mail server has refused it; otherwise `null`."""
 
 
 class LdapConnection(Model):
@@ -3659,6 +3673,8 @@ class UserOverview(Model):
     last_connection_failure: FailedConnectionLogin | None = Field(None, alias="lastConnectionFailure")
     """The last failed login of anybody through a connection of the user. Absent if there is none."""
     last_failed_login: FailedLogin | None = Field(..., alias="lastFailedLogin")
+    last_mail: LastMail | None = Field(None, alias="lastMail")
+    """The last email to the user. Absent if there is none, or if the link of a sent one has expired."""
     mfa: SecondFactorStatus
     """Second factors that the user has set up."""
     organizations: list[OrganizationSummary]
@@ -3719,6 +3735,40 @@ class Webhooks(PageInfo):
 
     webhooks: list[Webhook]
     """Webhooks on this page, without their secrets."""
+
+
+class Administrator(Model):
+    """An administrator of the console."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    """Time at which the account was created."""
+    dev_server: bool | None = Field(None, alias="devServer")
+    """True in `GET /admin/me` of a node that runs with `janua serve --dev`. Absent otherwise."""
+    email: str
+    """Email address with which the administrator signs in."""
+    etag: str
+    """Version of the name and the grants. With it as `If-Match`, an update overwrites no other one."""
+    grants: list[AdministratorGrant]
+    """Roles of the administrator. An `admin` sees only the grants for their own tenants."""
+    id: str
+    """Unique id of the administrator."""
+    last_login_at: AwareDatetime | None = Field(..., alias="lastLoginAt")
+    """Time of the last login to the console; `null` if there was none."""
+    last_mail: LastMail | None = Field(None, alias="lastMail")
+    """In the list: the last email to an administrator who is `invited`. Absent otherwise."""
+    methods: list[Literal["passkey", "password", "totp"] | str]
+    """Login methods that the administrator has set up."""
+    name: str
+    """Display name of the administrator."""
+    status: Literal["invited", "active"] | str
+    """State of the account: `invited` until it is set up, then `active`."""
+
+
+class Administrators(PageInfo):
+    """A page of administrators."""
+
+    administrators: list[Administrator]
+    """Administrators on this page."""
 
 
 class ClientSaml(Model):
@@ -3903,6 +3953,13 @@ class Exported(Model):
     """Names of the organizations that the user has left while suspended. The suspension applies after a return."""
     user: ManagedUser
     """The account with its profile and custom data."""
+
+
+class InvitedAdministrator(Administrator):
+    """An invited administrator."""
+
+    link: AdministratorLink | None = None
+    """The mailed link of a new account. Only an operator receives it."""
 
 
 class JoinedOrganization(LoginProgress):

@@ -95,12 +95,14 @@ class AttributeMapping(TypedDict):
 
 
 class AuditQuery(TypedDict):
-    """Conditions that events must meet, all together."""
+    """Conditions that events must meet, all together. An unknown one is rejected, because ignoring it would list all events."""
 
     actor: NotRequired[str | None]
     """The party that has caused the events, as `details.actor` names it."""
     cursor: NotRequired[str | None]
     """The `nextCursor` of the previous page. Unlike an offset, it repeats no event if others have arrived meanwhile."""
+    email: NotRequired[str | None]
+    """An email address. It finds the events of its account, and those without a user, such as failed logins and invitations."""
     end_date: NotRequired[datetime | None]
     """Latest time, inclusive."""
     event_type: NotRequired[str | None]
@@ -983,6 +985,8 @@ class InviteAdministratorRequest(TypedDict):
     """Email address to invite. An existing administrator receives the grants, and no link."""
     grants: list[GrantRequest]
     """Each grant replaces the role in its tenant."""
+    keep_roles: NotRequired[bool | None]
+    """If true, an address that already has a role in one of these tenants, or is an operator's, is rejected."""
     name: NotRequired[str | None]
     """Name of a new account; by default, the local part of the address."""
 
@@ -2004,21 +2008,21 @@ class UpdateOrganizationRequest(TypedDict):
     name: NotRequired[str | None]
     """New display name of the organization."""
     plan: NotRequired[str | None]
-    """Name of the subscription plan. It is ignored unless a server sends it."""
+    """Name of the subscription plan; `null` restores `free`. It is ignored unless a server sends it."""
     settings: NotRequired[SettingsRequest | None]
     slug: NotRequired[str | None]
     """New name in URLs, unique in the tenant."""
     storage_quota: NotRequired[int | None]
     """Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it."""
     subscription_status: NotRequired[str | None]
-    """Status of the subscription. It is ignored unless a server sends it."""
+    """Status of the subscription; `null` restores `active`. It is ignored unless a server sends it."""
 
 
 class UpdatePermissionRequest(TypedDict):
     """Changes to a permission: absent fields stay unchanged."""
 
     category: NotRequired[str | None]
-    """New group in which the permission is listed."""
+    """New group in which the permission is listed; `null` restores `Application`."""
     description: NotRequired[str | None]
     """Explanation of what the permission allows; `null` clears it."""
     name: NotRequired[str | None]
@@ -3434,7 +3438,7 @@ class OrganizationLine(TypedDict):
     omitted_removals: NotRequired[int | None]
     """Number of removed members whose addresses an export of Janua lacks. Above 0, it turns `autoJoin` off."""
     plan: NotRequired[str | None]
-    """Name of the subscription plan. It is ignored unless a server sends it."""
+    """Name of the subscription plan; `null` restores `free`. It is ignored unless a server sends it."""
     role_mapping: NotRequired[RoleMappingLine | None]
     settings: NotRequired[SettingsRequest | None]
     slug: NotRequired[str | None]
@@ -3442,9 +3446,26 @@ class OrganizationLine(TypedDict):
     storage_quota: NotRequired[int | None]
     """Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it."""
     subscription_status: NotRequired[str | None]
-    """Status of the subscription. It is ignored unless a server sends it."""
+    """Status of the subscription; `null` restores `active`. It is ignored unless a server sends it."""
     type: Literal["organization"]
     """Type of the line."""
+
+
+class PreviewRequest(TypedDict):
+    """The change of a member or a role that is previewed, with the values of its request."""
+
+    change: Literal["remove_member", "set_member_role", "update_role", "delete_role", "set_role_mapping"] | str
+    """The kind of change."""
+    groups: NotRequired[dict[str, str] | None]
+    """All entries of the mapping, for `set_role_mapping`."""
+    organization_id: NotRequired[str | None]
+    """Id of the organization. Only the change of a tenant role has none."""
+    permissions: NotRequired[list[str] | None]
+    """The new permissions, for `update_role`."""
+    role: NotRequired[str | None]
+    """The member's new role, the role that is updated or deleted, or the default role of the mapping."""
+    user_id: NotRequired[str | None]
+    """The member, for `remove_member` and `set_member_role`."""
 
 
 class SendMailRequest(TypedDict):
@@ -3482,6 +3503,13 @@ class StepUpRequest(TypedDict):
 
 type TenantImportLine = UserLine | PermissionLine | OrganizationLine | RoleLine
 """A user, permission, organization or role. It names only what exists or came earlier."""
+
+
+class PreviewQuery(TypedDict):
+    """Parameters of `GET /users/{userId}/preview`."""
+
+    change: Any
+    """The change, by the name of its endpoint."""
 
 
 class ClientSaml(TypedDict):

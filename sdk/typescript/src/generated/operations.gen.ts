@@ -180,6 +180,7 @@ export interface Operations {
   'GET /users/{userId}/organizations': { input: types.GetUsersUserIdOrganizationsData; output: types.GetUsersUserIdOrganizationsResponse };
   'GET /users/{userId}/overview': { input: types.GetUsersUserIdOverviewData; output: types.GetUsersUserIdOverviewResponse };
   'GET /users/{userId}/passkeys': { input: types.GetUsersUserIdPasskeysData; output: types.GetUsersUserIdPasskeysResponse };
+  'GET /users/{userId}/preview': { input: types.GetUsersUserIdPreviewData; output: types.GetUsersUserIdPreviewResponse };
   'GET /users/{userId}/sessions': { input: types.GetUsersUserIdSessionsData; output: types.GetUsersUserIdSessionsResponse };
   'GET /webhooks': { input: types.GetWebhooksData; output: types.GetWebhooksResponse };
   'GET /webhooks/event-types': { input: types.GetWebhooksEventTypesData; output: types.GetWebhooksEventTypesResponse };
@@ -208,6 +209,7 @@ export interface Operations {
   'PATCH /webhooks/{webhookId}': { input: types.PatchWebhooksWebhookIdData; output: types.PatchWebhooksWebhookIdResponse };
   'POST /access-keys/verify': { input: types.PostAccessKeysVerifyData; output: types.PostAccessKeysVerifyResponse };
   'POST /admin/administrators': { input: types.PostAdminAdministratorsData; output: types.PostAdminAdministratorsResponse };
+  'POST /admin/administrators/{administratorId}/invitation': { input: types.PostAdminAdministratorsAdministratorIdInvitationData; output: types.PostAdminAdministratorsAdministratorIdInvitationResponse };
   'POST /admin/administrators/{administratorId}/link': { input: types.PostAdminAdministratorsAdministratorIdLinkData; output: types.PostAdminAdministratorsAdministratorIdLinkResponse };
   'POST /admin/audit/events': { input: types.PostAdminAuditEventsData; output: types.PostAdminAuditEventsResponse };
   'POST /admin/backup': { input: types.PostAdminBackupData; output: types.PostAdminBackupResponse };
@@ -304,6 +306,7 @@ export interface Operations {
   'POST /sessions/check': { input: types.PostSessionsCheckData; output: types.PostSessionsCheckResponse };
   'POST /tenant/import': { input: types.PostTenantImportData; output: types.PostTenantImportResponse };
   'POST /tenant/mail/test': { input: types.PostTenantMailTestData; output: types.PostTenantMailTestResponse };
+  'POST /tenant/previews': { input: types.PostTenantPreviewsData; output: types.PostTenantPreviewsResponse };
   'POST /tenant/roles': { input: types.PostTenantRolesData; output: types.PostTenantRolesResponse };
   'POST /tenant/saml/certificates': { input: types.PostTenantSamlCertificatesData; output: types.PostTenantSamlCertificatesResponse };
   'POST /tenant/saml/certificates/{certificateId}/activate': { input: types.PostTenantSamlCertificatesCertificateIdActivateData; output: types.PostTenantSamlCertificatesCertificateIdActivateResponse };

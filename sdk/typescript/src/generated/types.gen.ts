@@ -145,6 +145,11 @@ export type AccessKeyList = PageInfo & {
 export type AccessKeyVerification = ValidAccessKey | InvalidAccessKey;
 
 /**
+ * A change of an account.
+ */
+export type AccountChange = 'delete' | 'suspend' | 'reset' | 'reset_mfa';
+
+/**
  * Request to add a user to an organization.
  */
 export type AddMemberRequest = {
@@ -179,6 +184,10 @@ export type Administrator = {
      */
     email: string;
     /**
+     * Version of the name and the grants. With it as `If-Match`, an update overwrites no other one.
+     */
+    etag: string;
+    /**
      * Roles of the administrator. An `admin` sees only the grants for their own tenants.
      */
     grants: Array<AdministratorGrant>;
@@ -190,6 +199,10 @@ export type Administrator = {
      * Time of the last login to the console; `null` if there was none.
      */
     lastLoginAt: string | null;
+    /**
+     * In the list: the last email to an administrator who is `invited`. Absent otherwise.
+     */
+    lastMail?: LastMail;
     /**
      * Login methods that the administrator has set up.
      */
@@ -453,7 +466,7 @@ export type AuditEvents = PageInfo & {
      */
     events: Array<AuditEvent>;
     /**
-     * Present names of the users, actors and organizations of these events, by id. Deleted ones are absent.
+     * Names of the users, actors, organizations and objects of these events, by id. Deleted users are absent.
      */
     names: {
         [key: string]: string;
@@ -495,7 +508,7 @@ export type AuditHead = {
 };
 
 /**
- * Conditions that events must meet, all together.
+ * Conditions that events must meet, all together. An unknown one is rejected, because ignoring it would list all events.
  */
 export type AuditQuery = {
     /**
@@ -506,6 +519,10 @@ export type AuditQuery = {
      * The `nextCursor` of the previous page. Unlike an offset, it repeats no event if others have arrived meanwhile.
      */
     cursor?: string | null;
+    /**
+     * An email address. It finds the events of its account, and those without a user, such as failed logins and invitations.
+     */
+    email?: string | null;
     /**
      * Latest time, inclusive.
      */
@@ -862,6 +879,48 @@ export type ChangePasswordRequest = {
      * New password. The tenant's password policy applies too: 8 to 256 characters by default.
      */
     newPassword: string;
+};
+
+/**
+ * The things that would end with a change. Nothing has changed.
+ */
+export type ChangePreview = {
+    /**
+     * Names of the access keys that would be revoked.
+     */
+    accessKeys: Array<string>;
+    /**
+     * Login names of the members who would lose rights at their next single sign-on, unless their groups give them.
+     */
+    atNextLogin: Array<string>;
+    /**
+     * The members who would lose a permission at once.
+     */
+    demotions: Array<Demotion>;
+    /**
+     * True if the user's pending change of the email address would end.
+     */
+    endsEmailChange: boolean;
+    /**
+     * True if the change may affect more than these lists show.
+     */
+    hasMore: boolean;
+    /**
+     * Email addresses of the invitations that would be revoked.
+     */
+    invitations: Array<string>;
+    /**
+     * Names of the organizations that would be deleted.
+     */
+    organizations: Array<string>;
+    /**
+     * Number of SCIM tokens that would be revoked.
+     */
+    scimTokens: number;
+    /**
+     * Number of setup links that would be revoked.
+     */
+    setupLinks: number;
 };
 
 /**
@@ -4528,7 +4587,7 @@ export type Delivery = {
      */
     attemptedAt: string;
     /**
-     * Number of attempts so far.
+     * Number of attempts so far, also those before a redelivery.
      */
     attempts: number;
     /**
@@ -4627,6 +4686,24 @@ export type DeliveryResponse = {
  * State of a delivery.
  */
 export type DeliveryStatus = 'delivered' | 'retrying' | 'dead';
+
+/**
+ * A member who would lose rights.
+ */
+export type Demotion = {
+    /**
+     * Display names of the roles after the change.
+     */
+    after: Array<string>;
+    /**
+     * Display names of the present roles.
+     */
+    before: Array<string>;
+    /**
+     * Email address or username of the member.
+     */
+    name: string;
+};
 
 /**
  * A field of an event.
@@ -6158,6 +6235,10 @@ export type InviteAdministratorRequest = {
      */
     grants: Array<GrantRequest>;
     /**
+     * If true, an address that already has a role in one of these tenants, or is an operator's, is rejected.
+     */
+    keepRoles?: boolean | null;
+    /**
      * Name of a new account; by default, the local part of the address.
      */
     name?: string | null;
@@ -6338,6 +6419,25 @@ export type LanguageList = {
      * Built-in languages, and those that the tenant has added.
      */
     languages: Array<Language>;
+};
+
+/**
+ * The last email to an address.
+ */
+export type LastMail = {
+    /**
+     * Time at which the email was written.
+     */
+    createdAt: string;
+    /**
+     * `sent` once the mail server has accepted it, `queued` before the first attempt, `retrying` after a failed one, and
+     * `failed` if it was given up. Without a mail server, it is `stored` for the operator.
+     */
+    status: MailStatus;
+    /**
+     * Status code with which the mail server has refused it; otherwise `null`.
+     */
+    statusCode: number | null;
 };
 
 /**
@@ -7014,7 +7114,8 @@ export type LoggedInUser = {
  */
 export type LoginBlocker = {
     /**
-     * The error code of the login, `client_disabled`, `connection_failing`, `member_removed` or `membership_suspended`.
+     * The error code of the login, `client_disabled`, `connection_failing`, `provider_disabled`, `provider_failing`,
+     * `passkey_paused`, `link_paused`, `mail_rejected`, `member_removed` or `membership_suspended`.
      */
     code: string;
     /**
@@ -7121,6 +7222,11 @@ export type MailDelivery = {
  * State of the deployment's mail server.
  */
 export type MailServerState = 'none' | 'working' | 'failing' | 'own';
+
+/**
+ * The state of an email.
+ */
+export type MailStatus = 'sent' | 'queued' | 'retrying' | 'failed' | 'stored';
 
 export type ManagedUser = Profile & {
     /**
@@ -7842,7 +7948,7 @@ export type OrganizationLine = {
      */
     omittedRemovals?: number | null;
     /**
-     * Name of the subscription plan. It is ignored unless a server sends it.
+     * Name of the subscription plan; `null` restores `free`. It is ignored unless a server sends it.
      */
     plan?: string | null;
     /**
@@ -7906,7 +8012,7 @@ export type OrganizationLine = {
      */
     storageQuota?: number | null;
     /**
-     * Status of the subscription. It is ignored unless a server sends it.
+     * Status of the subscription; `null` restores `active`. It is ignored unless a server sends it.
      */
     subscriptionStatus?: string | null;
     /**
@@ -8365,6 +8471,38 @@ export type PreviewClaimsRequest = {
      * Id of the user for whom the claims are evaluated.
      */
     userId: string;
+};
+
+/**
+ * The change of a member or a role that is previewed, with the values of its request.
+ */
+export type PreviewRequest = {
+    /**
+     * The kind of change.
+     */
+    change: RightsChange;
+    /**
+     * All entries of the mapping, for `set_role_mapping`.
+     */
+    groups?: {
+        [key: string]: string;
+    } | null;
+    /**
+     * Id of the organization. Only the change of a tenant role has none.
+     */
+    organizationId?: string | null;
+    /**
+     * The new permissions, for `update_role`.
+     */
+    permissions?: Array<string> | null;
+    /**
+     * The member's new role, the role that is updated or deleted, or the default role of the mapping.
+     */
+    role?: string | null;
+    /**
+     * The member, for `remove_member` and `set_member_role`.
+     */
+    userId?: string | null;
 };
 
 /**
@@ -8856,6 +8994,11 @@ export type Revoked = {
      */
     revokedCount: number;
 };
+
+/**
+ * A change of members or roles.
+ */
+export type RightsChange = 'remove_member' | 'set_member_role' | 'update_role' | 'delete_role' | 'set_role_mapping';
 
 /**
  * A role.
@@ -10941,8 +11084,8 @@ export type TenantFailure = {
      */
     organizationId: string | null;
     /**
-     * Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`, or
-     * `application` for one without an access rule.
+     * Kind of system: `connection`, `provider`, `directory`, `ldap`, `mail`, `sms`, `hook`, `webhook`,
+     * `application` for one without an access rule, or `rate_limit` for a network whose logins are refused.
      * The problems of the cluster are `node`, `disk`, `paused`, `backup`, `mail`, `certificate`, `public_url`, `quota` and `cluster`.
      */
     type: string;
@@ -11847,7 +11990,7 @@ export type UpdateOrganizationRequest = {
      */
     name?: string | null;
     /**
-     * Name of the subscription plan. It is ignored unless a server sends it.
+     * Name of the subscription plan; `null` restores `free`. It is ignored unless a server sends it.
      */
     plan?: string | null;
     /**
@@ -11896,7 +12039,7 @@ export type UpdateOrganizationRequest = {
      */
     storageQuota?: number | null;
     /**
-     * Status of the subscription. It is ignored unless a server sends it.
+     * Status of the subscription; `null` restores `active`. It is ignored unless a server sends it.
      */
     subscriptionStatus?: string | null;
 };
@@ -11906,7 +12049,7 @@ export type UpdateOrganizationRequest = {
  */
 export type UpdatePermissionRequest = {
     /**
-     * New group in which the permission is listed.
+     * New group in which the permission is listed; `null` restores `Application`.
      */
     category?: string | null;
     /**
@@ -12455,6 +12598,10 @@ export type UserOverview = {
          */
         reason: string | null;
     } | null;
+    /**
+     * The last email to the user. Absent if there is none, or if the link of a sent one has expired.
+     */
+    lastMail?: LastMail;
     /**
      * Second factors that the user has set up.
      */
@@ -13956,6 +14103,30 @@ export type PatchAdminAdministratorsAdministratorIdResponses = {
 };
 
 export type PatchAdminAdministratorsAdministratorIdResponse = PatchAdminAdministratorsAdministratorIdResponses[keyof PatchAdminAdministratorsAdministratorIdResponses];
+
+export type PostAdminAdministratorsAdministratorIdInvitationData = {
+    body?: never;
+    path: {
+        administratorId: string;
+    };
+    query?: never;
+    url: '/admin/administrators/{administratorId}/invitation';
+};
+
+export type PostAdminAdministratorsAdministratorIdInvitationResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: InvitedAdministrator;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostAdminAdministratorsAdministratorIdInvitationResponse = PostAdminAdministratorsAdministratorIdInvitationResponses[keyof PostAdminAdministratorsAdministratorIdInvitationResponses];
 
 export type PostAdminAdministratorsAdministratorIdLinkData = {
     body?: never;
@@ -19885,6 +20056,10 @@ export type PutTenantConfigurationData = {
          * Also restores resources that were disabled or revoked.
          */
         force?: boolean;
+        /**
+         * Leaves nothing managed by the source, and deletes nothing. This copies an export, or releases the resources of a source.
+         */
+        unmanaged?: boolean;
     };
     url: '/tenant/configuration';
 };
@@ -20042,6 +20217,28 @@ export type PostTenantMailTestResponses = {
 };
 
 export type PostTenantMailTestResponse = PostTenantMailTestResponses[keyof PostTenantMailTestResponses];
+
+export type PostTenantPreviewsData = {
+    body: PreviewRequest;
+    path?: never;
+    query?: never;
+    url: '/tenant/previews';
+};
+
+export type PostTenantPreviewsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ChangePreview;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type PostTenantPreviewsResponse = PostTenantPreviewsResponses[keyof PostTenantPreviewsResponses];
 
 export type GetTenantRolesData = {
     body?: never;
@@ -22332,6 +22529,35 @@ export type PostUsersUserIdPermissionsListResponses = {
 };
 
 export type PostUsersUserIdPermissionsListResponse = PostUsersUserIdPermissionsListResponses[keyof PostUsersUserIdPermissionsListResponses];
+
+export type GetUsersUserIdPreviewData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query: {
+        /**
+         * The change, by the name of its endpoint.
+         */
+        change: AccountChange;
+    };
+    url: '/users/{userId}/preview';
+};
+
+export type GetUsersUserIdPreviewResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ChangePreview;
+        /**
+         * Always true: the request has succeeded.
+         */
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdPreviewResponse = GetUsersUserIdPreviewResponses[keyof GetUsersUserIdPreviewResponses];
 
 export type PostUsersUserIdReactivateData = {
     body?: never;

@@ -19,7 +19,7 @@ export class Administrators extends Resource {
    * Invites an administrator, or adds roles to the account of an address.
    *
    * `POST /admin/administrators` needs the operator token, or at least the console's role `admin`.
-   * @throws JanuaError with `insufficient_permissions` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `mail_not_configured` or a common code.
    */
   invite(invitation: Body<'POST /admin/administrators'>, options?: CallOptions) {
     return this.request('POST /admin/administrators', { body: invitation }, options);
@@ -29,7 +29,8 @@ export class Administrators extends Resource {
    * Changes the name or the roles of an administrator.
    *
    * `PATCH /admin/administrators/{administratorId}` needs the operator token, or at least the console's role `admin`.
-   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `last_owner` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `last_owner`, `precondition_failed` or a
+   * common code.
    */
   update(id: string, changes: Body<'PATCH /admin/administrators/{administratorId}'>, options?: CallOptions) {
     const path = { administratorId: id };

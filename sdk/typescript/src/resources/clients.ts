@@ -38,8 +38,8 @@ export class Clients extends Resource {
    * Changes an OAuth client; disabling it ends all its tokens.
    *
    * `PATCH /clients/{clientId}` needs the permission `clients:write`.
-   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `identifier_taken`, `managed_resource` or
-   * a common code.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `identifier_taken`, `managed_resource`,
+   * `precondition_failed` or a common code.
    */
   update(clientId: string, changes: Body<'PATCH /clients/{clientId}'>, options?: CallOptions) {
     return this.request('PATCH /clients/{clientId}', { path: [clientId], body: changes }, options);

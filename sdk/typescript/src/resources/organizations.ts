@@ -501,7 +501,7 @@ export class RoleMappings extends Resource {
    *
    * `PUT /organizations/{orgId}/role-mapping` needs the permission `settings:write` in the organization.
    * @throws JanuaError with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-   * `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+   * `sso_required`, `organization_not_found`, `resource_not_found`, `precondition_failed` or a common code.
    */
   set(orgId: string, mapping: Body<'PUT /organizations/{orgId}/role-mapping'>, options?: CallOptions) {
     return this.request('PUT /organizations/{orgId}/role-mapping', { path: [orgId], body: mapping }, options);

@@ -107,7 +107,8 @@ export class CurrentTenant extends Resource {
    * Replaces the tenant's own texts in a language, or adds the language.
    *
    * `PUT /tenant/texts/{language}` needs the permission `tenant:write`.
-   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
+   * @throws JanuaError with `insufficient_permissions`, `resource_not_found`, `managed_resource`, `precondition_failed`
+   * or a common code.
    */
   setTexts(language: string, body: Body<'PUT /tenant/texts/{language}'>, options?: CallOptions) {
     return this.request('PUT /tenant/texts/{language}', { path: [language], body }, options);

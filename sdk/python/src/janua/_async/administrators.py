@@ -26,7 +26,7 @@ class AsyncAdministrators(AsyncResource):
         """Invite an administrator, or add roles to the account of an address.
 
         `POST /admin/administrators` needs the operator token, or at least the console's role `admin`.
-        Raises `APIError` with `insufficient_permissions` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `mail_not_configured` or a common code.
         """
         body = encode(params.InviteAdministratorRequest, fields)
         return await self._call(models.InvitedAdministrator, "POST", "/admin/administrators", body)
@@ -38,7 +38,8 @@ class AsyncAdministrators(AsyncResource):
 
         `PATCH /admin/administrators/{administratorId}` needs the operator token, or at least the console's role
         `admin`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `last_owner` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `last_owner`, `precondition_failed` or
+        a common code.
         """
         body = encode(params.UpdateAdministratorRequest, fields)
         return await self._call(

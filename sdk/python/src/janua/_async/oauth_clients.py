@@ -38,8 +38,8 @@ class AsyncClients(AsyncResource):
         """Update a client; disabling it ends all its tokens.
 
         `PATCH /clients/{clientId}` needs the permission `clients:write`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `identifier_taken`, `managed_resource`
-        or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `identifier_taken`, `managed_resource`,
+        `precondition_failed` or a common code.
         """
         path = f"/clients/{segment(id)}"
         return await self._call(models.ClientWithSecret, "PATCH", path, encode(params.ClientRequest, fields))

@@ -175,7 +175,7 @@ class AsyncRoleMappings(AsyncResource):
 
         `PUT /organizations/{orgId}/role-mapping` needs the permission `settings:write` in the organization.
         Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        `sso_required`, `organization_not_found`, `resource_not_found`, `precondition_failed` or a common code.
         """
         return await self._call(
             models.RoleMapping,

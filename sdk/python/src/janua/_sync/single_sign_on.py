@@ -171,7 +171,7 @@ class RoleMappings(Resource):
 
         `PUT /organizations/{orgId}/role-mapping` needs the permission `settings:write` in the organization.
         Raises `APIError` with `feature_not_enabled`, `insufficient_permissions`, `ip_not_allowed`, `mfa_required`,
-        `sso_required`, `organization_not_found`, `resource_not_found` or a common code.
+        `sso_required`, `organization_not_found`, `resource_not_found`, `precondition_failed` or a common code.
         """
         return self._call(
             models.RoleMapping,

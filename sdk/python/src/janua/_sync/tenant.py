@@ -155,7 +155,8 @@ class CurrentTenant(Resource):
         """Replace the tenant's own texts in a language, or add the language.
 
         `PUT /tenant/texts/{language}` needs the permission `tenant:write`.
-        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `managed_resource` or a common code.
+        Raises `APIError` with `insufficient_permissions`, `resource_not_found`, `managed_resource`,
+        `precondition_failed` or a common code.
         """
         body = encode(params.SetTextsRequest, fields)
         return self._call(models.Texts, "PUT", f"/tenant/texts/{segment(language)}", body)
