@@ -105,7 +105,7 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
     visitor.expect_text("If you finish now, single sign-on stays off");
     visitor.submit(SETUP, &[("action", "test")]).await;
     return_from_provider(&mut visitor, &issuer, &acme.employee("alice")).await;
-    visitor.expect_text("alice@acme.example can sign in, with the role member.");
+    visitor.expect_text("alice@acme.example can sign in, with the role Member.");
     visitor.submit(SETUP, &[("action", "finish")]).await;
     visitor.expect_heading("Single sign-on is on");
     visitor.go_to(url.strip_prefix(HERE).expect("a page")).await;

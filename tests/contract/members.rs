@@ -103,7 +103,7 @@ async fn a_custom_role_without_exactly_the_needed_permission_is_refused() {
         if !roles.contains_key(permission) {
             let others: Vec<_> =
                 Permission::predefined().filter(|known| known.as_str() != permission).collect();
-            let body = json!({ "name": "Others", "permissions": others });
+            let body = json!({ "name": format!("All but {permission}"), "permissions": others });
             let role =
                 alice.session.within(&organization, Method::POST, "/roles", Some(body)).await;
             roles.insert(permission, role.expect_ok(201).text_of("id"));

@@ -52,6 +52,7 @@ impl Two {
     fn path(&self, endpoint: &Endpoint) -> String {
         endpoint
             .path
+            .replace("{userId}/preview", "{userId}/preview?change=delete")
             .replace("{userId}", &self.alice.id)
             .replace("{sessionId}", &self.alices_session)
             .replace("{keyId}", &self.key)

@@ -1,6 +1,5 @@
 //! Tests of a single node whose system clock is temporarily wrong.
 
-use janua_tests::visitor::form_token;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -12,6 +11,7 @@ use janua_services::clock::SystemClock;
 use janua_tests::wait;
 use serde_json::{Value, json};
 
+use crate::browser_sessions::Browser;
 use crate::support::TestResponse;
 use crate::support::send;
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
@@ -110,12 +110,12 @@ async fn sensitive_changes_on_pages_require_a_recent_login() {
     server.register("alice@example.com").await;
     let cookies = server.sign_in("alice@example.com").await;
     let post = async |path: &str, fields: &str| {
-        let request = Request::post(path).header("cookie", &cookies);
-        let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let answer =
-            send(&server.app, request, &format!("formToken={}&{fields}", form_token(&cookies)))
-                .await;
-        answer.header("location").to_owned()
+        let mut browser = Browser::new(&server);
+        let (name, session) = cookies.split(';').next().unwrap().split_once('=').unwrap();
+        browser.cookies.insert(name.into(), session.into());
+        // The address of a page that returns to its form ends with a random id.
+        let answer = browser.submit(path, fields).await;
+        answer.header("location").split("%3Frefused").next().unwrap().to_owned()
     };
     let provider = json!({ "clientId": "a", "clientSecret": "b", "enabled": true });
     let settings = json!({ "settings": { "oauth": { "github": provider } } });

@@ -29,6 +29,7 @@ use crate::single_sign_on::parse_roles;
 pub struct AccountPreviewQuery {
     /// The change, by the name of its endpoint.
     #[garde(skip)]
+    #[schema(inline)]
     change: AccountChange,
 }
 

@@ -10,7 +10,7 @@ const CONFIRMATION: &str = "/admin/me/confirmation";
 const CHALLENGE: &str = "/admin/me/confirmation/challenge";
 
 /// The operations that an old login keeps although they are no `GET`.
-const KEPT: [&str; 14] = [
+const KEPT: [&str; 15] = [
     "POST /access-keys/verify",
     "POST /admin/audit/events",
     "POST /admin/me/confirmation",
@@ -21,6 +21,7 @@ const KEPT: [&str; 14] = [
     "POST /scim/v2/.search",
     "POST /scim/v2/Groups/.search",
     "POST /scim/v2/Users/.search",
+    "POST /tenant/previews",
     "POST /users/{userId}/permissions/check",
     "POST /users/{userId}/permissions/list",
     "POST /webhooks/verify",

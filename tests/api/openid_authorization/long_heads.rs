@@ -3,9 +3,10 @@
 use janua_tests::Node;
 use janua_tests::customers::Customer;
 use janua_tests::saml::{Login, Provider, redirect_target};
+use reqwest::Method;
 use serde_json::json;
 
-use super::{Application, OAUTH, SIGNED_OUT, Tab, encode, scene, unreserved};
+use super::{Application, HERE, OAUTH, SIGNED_OUT, Tab, encode, scene, unreserved};
 
 #[tokio::test]
 async fn the_longest_state_returns_from_a_login_an_error_and_a_logout() {
@@ -32,9 +33,10 @@ async fn the_longest_state_returns_from_a_login_an_error_and_a_logout() {
 async fn a_request_that_fits_into_no_head_continues_by_a_page() {
     let (_node, notes, alice, mut tab) = scene(json!({})).await;
     tab.0.forget();
-    tab.open(&notes.address(&[("login_hint", &"@".repeat(512))])).await;
+    let address = notes.address(&[("login_hint", &"@".repeat(512))]);
+    tab.0.receive(tab.0.request(Method::GET, address.trim_start_matches(HERE))).await;
     tab.0.expect_text("http-equiv=\"refresh\"");
-    tab.follow_link("/ui/sign-in").await;
+    tab.follow().await;
     tab.sign_in(&alice).await;
     notes.redeem(&tab).await;
 }

@@ -65,7 +65,7 @@ async fn an_administrator_sets_up_saml_by_a_link() {
     visitor.expect_text("urn:&#60;script&#62;");
     visitor.expect_text("If you finish now, single sign-on stays off");
     test_login(&scene, &mut visitor, &connection, valid()).await;
-    visitor.expect_text("bob@bank.example can sign in, with the role member.");
+    visitor.expect_text("bob@bank.example can sign in, with the role Member.");
     visitor.expect_text("costCenter");
     visitor.expect_text("The last test found no name");
     visitor.expect_text("The last test found no groups");
@@ -90,7 +90,7 @@ async fn a_link_that_changes_the_entity_id_keeps_the_role_mapping() {
     scene.acme.send(Method::PUT, "/role-mapping", mapping.clone()).await.expect_ok(200);
     let mut visitor = open_link(&scene, &scene.acme).await;
     test_login(&scene, &mut visitor, &scene.connection, scene.assertion(ALICE)).await;
-    visitor.expect_text("alice@acme.example can sign in, with the role admin.");
+    visitor.expect_text("alice@acme.example can sign in, with the role Administrator.");
     let other = Provider::start().await;
     visitor.submit(SETUP, &[("action", "connect"), ("metadataUrl", &other.metadata_url())]).await;
     assert_eq!(scene.shown().await["idpEntityId"], other.entity_id());

@@ -54,6 +54,15 @@ impl<'a> Browser<'a> {
         self.send(form, &body).await
     }
 
+    /// Opens a page, and sends its form with the page's own token.
+    pub async fn submit(&mut self, page: &str, fields: &str) -> TestResponse {
+        let text = self.text(page).await;
+        let token = text.split("name=\"formToken\" value=\"").nth(1).unwrap().split('"').next();
+        let form = Request::post(janua_pages::form::address::target(page, page));
+        let form = form.header("content-type", "application/x-www-form-urlencoded");
+        self.send(form, &format!("formToken={}&{fields}", token.unwrap())).await
+    }
+
     async fn status(&mut self, path: &str) -> u16 {
         self.send(Request::get(path), "").await.status
     }

@@ -120,7 +120,7 @@ impl<'a> Scene<'a> {
         let mut browser = Browser::new(server);
         browser.post("/ui/sign-in", &format!("email={email}&password={PASSWORD}")).await;
         let code = format!("method=backup_code&code={}", text(&enrolled["backupCodes"][0]));
-        assert_eq!(browser.post("/ui/mfa", &code).await.header("location"), "/ui/account");
+        assert_eq!(browser.submit("/ui/mfa", &code).await.header("location"), "/ui/account");
         browser
     }
 

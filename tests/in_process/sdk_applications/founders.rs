@@ -19,7 +19,8 @@ async fn a_user_without_an_organization_creates_one_and_arrives_in_it() {
     let shop = Shop::create(&server, json!({})).await;
     let mut browser = signed_in(&server, ALICE).await;
     assert!(browser.text(&step()).await.contains("Create your organization"));
-    let unnamed = browser.post(&step(), "action=create&name=").await;
+    let unnamed = browser.submit(&step(), "action=create&name=").await;
+    let unnamed = follow(&mut browser, unnamed).await;
     assert!(unnamed.status == 400 && html(&unnamed).contains("Organization name"), "{unnamed:?}");
 
     let id =
@@ -84,7 +85,8 @@ async fn single_sign_on_and_scim_wait_for_the_verification_of_the_owner() {
         );
     }
     let connect = format!("action=connect&organization={id}");
-    expect_denial(&browser.post("/ui/organization/settings", &connect).await, "address first");
+    let refused = browser.submit("/ui/organization/settings", &connect).await;
+    expect_denial(&follow(&mut browser, refused).await, "address first");
     let sent = browser.post("/ui/organizations", &format!("action=verify&organization={id}")).await;
     assert!(html(&follow(&mut browser, sent).await).contains("We sent you a link"));
     let (_, link) = server.mail_to(BOB).await;
@@ -116,7 +118,8 @@ async fn a_new_organization_has_the_seats_of_the_tenant_and_its_page_offers_more
     let mut browser = signed_in(&server, ALICE).await;
     let id = text(&acme["id"]);
     let invite = format!("action=invite&organization={id}&email={BOB}&role=member");
-    let page = browser.post("/ui/organization/members", &invite).await;
+    let page = browser.submit("/ui/organization/members", &invite).await;
+    let page = follow(&mut browser, page).await;
     assert_eq!(page.status, 409);
     for words in ["Nobody was invited", "1 of 1", upgrade.as_str()] {
         assert!(html(&page).contains(words), "{words}");

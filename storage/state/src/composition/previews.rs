@@ -10,7 +10,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
 use crate::frame::authorization::{Authorization, Principal};
-use crate::frame::command::{ApplyError, Command};
+use crate::frame::command::{ApplyError, Command, Rejection};
 use crate::frame::context::ApplyContext;
 use crate::frame::event::PendingEvent;
 use crate::frame::feature_set::Features;
@@ -50,6 +50,12 @@ impl Preview {
         context.address = self.address;
         context.default_self_service = self.default_self_service;
         self.authorization.verify(&context)?;
+        // No command that ends something admits an impersonated session.
+        if matches!(context.principal, Principal::User { .. })
+            && context.session()?.is_impersonated()
+        {
+            return Err(Rejection::ImpersonationNotAllowed.into());
+        }
         change(&mut context)?;
         super::pending_changes::end(&mut context)?;
         finish_entry(&mut context, &mut events, &mut jobs)?;

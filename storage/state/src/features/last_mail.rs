@@ -64,7 +64,7 @@ impl View<'_> {
         Ok(Some(LastMail { state, created: id.time(), status_code }))
     }
 
-    /// The last failure of a mail that is not older than `newest`. An older mail may fail after a newer one.
+    /// The failure of the newest mail that has one, unless that mail is older than `newest`. An older mail may fail after a newer one.
     fn failed_mail(
         &self,
         email: &str,
@@ -76,7 +76,12 @@ impl View<'_> {
             ..EventFilter::default()
         };
         let mail_of = |event: &Event| event.text("mailId")?.parse::<MessageId>().ok();
-        let event = self.last_event_where(&filter, |event| mail_of(event) >= newest)?;
-        Ok(event.and_then(|event| Some((mail_of(&event)?, event))))
+        let (mut id, mut found) = (None, None);
+        while let Some(event) =
+            self.last_event_where(&filter, |one| mail_of(one) > id && mail_of(one) >= newest)?
+        {
+            (id, found) = (mail_of(&event), Some(event));
+        }
+        Ok(id.zip(found))
     }
 }

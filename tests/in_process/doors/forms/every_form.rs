@@ -8,7 +8,7 @@ use janua_tests::endpoints;
 use janua_tests::program::workspace;
 use janua_tests::visitor::{Form, Visitor, form_token};
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{ACCOUNT, Acme, OTHER_USER, OWNER, sign_in_beside};
 
@@ -70,7 +70,7 @@ async fn each_form_answers_with_a_redirect_and_is_refused_for_another_user() {
     let mut browser = acme.owner.clone();
     sign_in_beside(&mut browser, "bob@example.com").await;
     let events =
-        async || scene.manage(Method::GET, "/audit/events?limit=1", Value::Null).await.text;
+        async || scene.manage(Method::POST, "/audit/events", json!({ "limit": 1 })).await.text;
     let before = events().await;
     for (form, button) in presses(&forms) {
         let mut tab = browser.clone();

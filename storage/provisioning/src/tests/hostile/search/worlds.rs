@@ -149,7 +149,7 @@ fn no_sequence_of_a_delegate_gives_it_the_authority_of_an_owner() {
             (Stranger, &[Register(OfStranger), AcceptInvitation]),
         ],
     );
-    assert_eq!(coverage, Coverage { states: 544, refused: vec![ReplaceAddress] });
+    assert_eq!(coverage, Coverage { states: 544, refused: vec![ReplaceAddress, TransferToAdmin] });
 }
 
 #[test]

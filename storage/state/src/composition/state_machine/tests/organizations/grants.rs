@@ -96,7 +96,9 @@ fn a_permission_that_is_defined_again_restores_no_grant() {
     world.define_permission(READ, &[SystemRole::Admin]);
     world.propose_as(acting(4), accept(4, 4)).expect("a member");
     // A change of something else grants nothing.
-    world.act(acting(1), role(2, &[])).expect("a role");
+    let mut other = role(2, &[]);
+    other.role.name = "Other".into();
+    world.act(acting(1), other).expect("a role");
     world.act(acting(1), AssignRole { role: custom(2), user: user(3) }).expect("a member");
     for number in [2, 3, 4] {
         assert!(!world.holds_permission(number, READ), "{number}");

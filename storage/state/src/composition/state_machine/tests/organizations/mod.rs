@@ -319,7 +319,9 @@ fn a_defined_permission_can_be_granted() {
     let again = world.propose_as(Principal::Operator, define());
     assert_eq!(again, Err(Rejection::PermissionAlreadyExists));
     for (number, text) in [(CUSTOM_ROLE, "projects:read"), (CUSTOM_ROLE + 1, "projects:*")] {
-        assert!(world.act(acting(ALICE), role(number, &[text])).is_ok(), "{text}");
+        let mut create = role(number, &[text]);
+        create.role.name = text.into();
+        assert!(world.act(acting(ALICE), create).is_ok(), "{text}");
     }
     assert!(world.act(acting(ALICE), role(CUSTOM_ROLE + 2, &["projects:write"])).is_err());
 }
