@@ -129,7 +129,7 @@ async fn sensitive_changes_on_pages_require_a_recent_login() {
     let link = post("/ui/link?provider=github", "").await;
     assert_eq!(link, "/ui/sign-in?provider=github&return_page=%2Fui%2Flink");
     assert_eq!(post("/ui/profile", "action=save&firstName=A").await, "/ui/profile?done=saved");
-    let page = send(&server.app, Request::get(again), "").await;
+    let page = send(&server.app, Request::get(again).header("cookie", &cookies), "").await;
     assert!(String::from_utf8_lossy(&page.body).contains("For your security, sign in again."));
     let login = format!("email=alice%40example.com&password={PASSWORD}");
     assert_eq!(post(again, &login).await, "/ui/profile");

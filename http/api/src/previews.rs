@@ -27,14 +27,14 @@ use crate::single_sign_on::parse_roles;
 /// The change of an account that is previewed.
 #[derive(Deserialize, Validate, ToSchema)]
 pub struct AccountPreviewQuery {
-    /// The change, by the name of its endpoint.
     #[garde(skip)]
     #[schema(inline)]
     change: AccountChange,
 }
 
-/// A change of an account.
+/// The change, by the name of its endpoint.
 #[derive(Clone, Copy, Deserialize, ToSchema)]
+#[schema(example = "delete")]
 #[serde(rename_all = "snake_case")]
 pub enum AccountChange {
     Delete,
