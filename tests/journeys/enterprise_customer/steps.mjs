@@ -67,7 +67,8 @@ async function testAndFinish(technician) {
   assert.equal(await technician.item(technician.email).count(), 0, 'no earlier success is shown');
   await technician.click('button', 'Start a test login');
   await enterCompanyPassword(technician);
-  await technician.reads(`${technician.email} can sign in`);
+  // The founder and the employee have both seats.
+  await technician.reads(`The connection works, but ${technician.email} cannot sign in`);
   await technician.page.locator('summary:visible', { hasText: 'Finish setup' }).click();
   await technician.click('button', 'Finish setup', technician.page.locator('details[open] form'));
   await technician.sees('Single sign-on is on');

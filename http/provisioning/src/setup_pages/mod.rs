@@ -407,7 +407,9 @@ async fn render(page: &Page, setup: &Setup, form: &SetupForm, view: View) -> Res
     let is_enabled = connection.is_some_and(|connection| connection.is_enabled);
     let is_failing = connection.is_some_and(Connection::is_failing);
     let groups = Groups::of(page, setup.organization.id, offers_scim).await?;
-    let tests = Vec::from_iter(setup.tests.iter().map(|test| TestRow::of(test, t, &groups)));
+    // A test that proves a failing connection is older than its fault.
+    let tests = setup.tests.iter().filter(|test| !(is_failing && test.result.proves_connection()));
+    let tests = tests.map(|test| TestRow::of(test, t, &groups)).collect();
     let template = SetupPage {
         page: frame,
         t,
@@ -437,8 +439,7 @@ async fn render(page: &Page, setup: &Setup, form: &SetupForm, view: View) -> Res
         has_verified_domain: Step::Domain.is_complete(setup),
         is_connected: connection.is_some_and(Connection::is_complete),
         is_ready: (is_enabled && !is_failing) || Step::Test.is_complete(setup),
-        // A successful test of a failing connection is older than its fault.
-        tests: tests.into_iter().filter(|test| !(is_failing && test.has_succeeded)).collect(),
+        tests,
         mapping: MappingRow::all(frame, connection),
         scim: view.scim,
         has_scim_token: view.has_scim_token,

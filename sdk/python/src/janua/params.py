@@ -3099,6 +3099,13 @@ class LoginCheckQuery(TypedDict):
     """The id or `clientId` of a client. Its blockers follow those of the account."""
 
 
+class PreviewQuery(TypedDict):
+    """Parameters of `GET /users/{userId}/preview`."""
+
+    change: Literal["delete", "suspend", "reset", "reset_mfa"] | str
+    """The change, by the name of its endpoint."""
+
+
 class SessionsQuery(TypedDict):
     """Parameters of `GET /users/{userId}/sessions`."""
 
@@ -3503,13 +3510,6 @@ class StepUpRequest(TypedDict):
 
 type TenantImportLine = UserLine | PermissionLine | OrganizationLine | RoleLine
 """A user, permission, organization or role. It names only what exists or came earlier."""
-
-
-class PreviewQuery(TypedDict):
-    """Parameters of `GET /users/{userId}/preview`."""
-
-    change: Any
-    """The change, by the name of its endpoint."""
 
 
 class ClientSaml(TypedDict):

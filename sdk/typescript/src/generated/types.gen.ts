@@ -145,11 +145,6 @@ export type AccessKeyList = PageInfo & {
 export type AccessKeyVerification = ValidAccessKey | InvalidAccessKey;
 
 /**
- * A change of an account.
- */
-export type AccountChange = 'delete' | 'suspend' | 'reset' | 'reset_mfa';
-
-/**
  * Request to add a user to an organization.
  */
 export type AddMemberRequest = {
@@ -22539,7 +22534,7 @@ export type GetUsersUserIdPreviewData = {
         /**
          * The change, by the name of its endpoint.
          */
-        change: AccountChange;
+        change: 'delete' | 'suspend' | 'reset' | 'reset_mfa';
     };
     url: '/users/{userId}/preview';
 };

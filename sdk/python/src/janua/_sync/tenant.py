@@ -48,6 +48,7 @@ class CurrentTenant(Resource):
         dry_run: bool = False,
         allow_delete: bool = False,
         force: bool = False,
+        unmanaged: bool = False,
         if_match: str = "*",
     ) -> models.ConfigurationPlan:
         """Apply a whole document, or nothing. With the `etag` of a dry run as `if_match`, only that plan applies.
@@ -57,7 +58,7 @@ class CurrentTenant(Resource):
         `managed_resource`, `name_taken`, `permission_already_exists`, `role_name_reserved`, `stale_revision`,
         `precondition_failed` or a common code.
         """
-        query = {"dryRun": dry_run, "allowDelete": allow_delete, "force": force}
+        query = {"dryRun": dry_run, "allowDelete": allow_delete, "force": force, "unmanaged": unmanaged}
         request = Request("PUT", "/tenant/configuration", query, dict(document), headers={"If-Match": if_match})
         response = self._transport.send(request)
         return models.ConfigurationPlan.model_validate(response.json()["data"])
