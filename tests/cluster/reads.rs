@@ -17,10 +17,11 @@ use crate::replica_reads::from_replica;
 const READS: &str = "janua_replica_reads_total";
 
 /// The reads that need the leader's memory.
-const AT_LEADER: [&str; 6] = [
+const AT_LEADER: [&str; 7] = [
     "/audit/verify",
     "/clients/{clientId}",
     "/tenant/configuration",
+    "/tenant/failures",
     "/webhooks",
     "/webhooks/{webhookId}",
     "/webhooks/{webhookId}/deliveries",

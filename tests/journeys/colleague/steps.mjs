@@ -85,5 +85,5 @@ test('a colleague joins by the domain of his company', async (context) => {
     return colleague.page.getByRole('heading', { name: 'Create your organization' }).isVisible();
   });
   assert.equal(await colleague.page.getByRole('button', { name: 'Join' }).count(), 0);
-  assert.match(await readActions(owner, url, colleague), /Former member/);
+  assert.match(await readActions(owner, url, colleague), /^Carlos Vega/, 'the log keeps the name of a former member');
 });
