@@ -210,6 +210,8 @@ async fn it_staff_map_a_group_and_its_member_receives_the_role() {
     browser.expect_text("Last request").await;
     has_no_barriers(&browser, "/ui/organization/groups").await;
     browser.press("Remove").await;
+    browser.expect_text("ann@acme.example").await;
+    browser.press("Make this change").await;
     browser.expect_text("Mapping removed.").await;
     assert!(!administrators().await.text.contains("ann@acme.example"));
     browser.press("Audit log").await;
