@@ -174,7 +174,7 @@ impl<'b, 'a, B: Stream> LeaderForwarder<'b, 'a, B> {
                 self.deadline = self.deadline.min(self.started + RESTARTS_FOR);
             }
             // A node without peers stores nothing by which a second attempt could find the first.
-            if outcome_unknown && self.request.head.operation.is_none() {
+            if outcome_unknown && self.runs_once() && self.request.head.operation.is_none() {
                 break Err(Error::outcome_unknown());
             }
             // Attempts with the same number could not end each other.
