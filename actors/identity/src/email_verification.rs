@@ -186,6 +186,7 @@ impl<'a> EmailVerification<'a> {
             if !is_queued || started.elapsed() >= MAX_DELIVERY_WAIT {
                 return Ok(mail);
             }
+            // The sender may run on another node, so only the records show its result. `MAX_DELIVERY_WAIT` ends the wait.
             tokio::time::sleep(DELIVERY_CHECK).await;
         }
     }

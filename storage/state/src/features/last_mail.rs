@@ -76,11 +76,13 @@ impl View<'_> {
             ..EventFilter::default()
         };
         let mail_of = |event: &Event| event.text("mailId")?.parse::<MessageId>().ok();
-        let (mut id, mut found) = (None, None);
+        let mut id = None;
+        let mut found = None;
         while let Some(event) =
             self.last_event_where(&filter, |one| mail_of(one) > id && mail_of(one) >= newest)?
         {
-            (id, found) = (mail_of(&event), Some(event));
+            id = mail_of(&event);
+            found = Some(event);
         }
         Ok(id.zip(found))
     }
